@@ -6,6 +6,7 @@ import (
 	"net"
 	"path/filepath"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"paas/agent/engine"
@@ -136,12 +137,14 @@ func (a *Agent) ServeTunnel(ctx context.Context, conn *tls.Conn, from mesh.Peer)
 // routerConfig returns the configuration of the node's router. Config.Router must be set.
 func (a *Agent) routerConfig() router.Config {
 	c, r, memory := a.config, a.config.Router, hostMemory()
+	var files syscall.Rlimit
+	_ = syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files) // after an error, the router uses its defaults
 	return router.Config{
 		HTTP: r.HTTP, HTTPS: r.HTTPS, HTTPSPort: r.HTTPSPort, HTTP3: r.HTTP3, Listen: r.Listen,
 		Trusted: r.Trusted, PlainLoopback: r.PlainLoopback,
 		Node: c.Node().ID, Zone: c.Zone, Dir: filepath.Join(c.Dir, "router"), Certificates: a.certificates,
 		Dial: a.dialUpstream, DialPort: a.dialPort, Probe: a.tunnelDialer.Probe, Logger: c.Logger,
-		Limits:     router.Limits{InFlight: router.InFlightFor(memory)},
+		Limits:     router.LimitsFor(memory, files.Cur),
 		CacheBytes: router.CacheFor(memory), CacheDiskBytes: router.CacheDiskFor(c.Dir),
 	}
 }

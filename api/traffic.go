@@ -46,6 +46,13 @@ type ChangeTraffic struct {
 	Cache    *bool            `json:"cache,omitempty" doc:"false turns the response cache off, true restores the default"`
 	// CacheAll is a field of its own because released clients send Cache to restore the default.
 	CacheAll *bool `json:"cache_all,omitempty" doc:"With cache true: cache all responses that are marked for shared caches"`
+
+	Timeout        *string   `json:"timeout,omitempty" doc:"Time that a response may take to begin, from 1s to 1h"`
+	IdleTimeout    *string   `json:"idle_timeout,omitempty" doc:"Longest pause in an upload or a response, from 1s to 1h"`
+	MaxBody        *string   `json:"max_body,omitempty" doc:"Size limit of a request body, such as 10M"`
+	MaxConnections *string   `json:"max_connections,omitempty" doc:"Limit of WebSockets and event streams on each router, such as 500"`
+	Headers        *[]string `json:"headers,omitempty" doc:"All response headers, each as Name: value"`
+	SetHeaders     *[]string `json:"set_headers,omitempty" doc:"Response headers to add or replace; one without a value is removed"`
 }
 
 var (

@@ -19,6 +19,9 @@ const (
 	levelInternalCertificate = 5
 )
 
+// alertConnections came with LevelRouting.
+const alertConnections AlertName = "router-connections"
+
 // DefaultAlertRules returns the built-in rules, which are on by default. An operator's rule replaces the built-in rule
 // of the same name.
 func DefaultAlertRules() []AlertRule { return slices.Clone(defaultAlertRules) }
@@ -96,6 +99,9 @@ var defaultAlertRules = []AlertRule{
 		Summary: "{{app}} failed over to its standby"},
 	{Name: "failover-paused", Severity: SeverityWarning, For: 6 * time.Hour, Query: `paas_service_failover_paused == 1`,
 		Summary: "automatic failover of {{app}} is still paused"},
+	{Name: alertConnections, Severity: SeverityWarning, For: time.Minute,
+		Query:   `round(max by (app) (100 * paas_router_connections / paas_router_connections_limit)) >= 80`,
+		Summary: "{{app}} is using {{value}}% of its WebSockets and event streams on a router; see: paas help websockets"},
 	{Name: "database-connections", Severity: SeverityWarning, For: 2 * time.Minute,
 		Query:   `100 * paas_service_connections / paas_service_connections_limit > 85`,
 		Summary: "{{app}} is using {{value}}% of its connections"},
@@ -153,6 +159,9 @@ func (s *State) AlertRules() []AlertRule {
 	}
 	if s.Settings().FeatureLevel < levelInternalCertificate {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertInternalCertificate || r.Name == alertSourceFailing })
+	}
+	if s.Settings().FeatureLevel < LevelRouting {
+		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertConnections })
 	}
 	for own := range radix.Values(s.alertRules) {
 		i := slices.IndexFunc(all, func(r AlertRule) bool { return r.Name == own.Name })

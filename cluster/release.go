@@ -93,7 +93,8 @@ type Rollout struct {
 	// Deadline is the time without progress, in addition to MinHealthy, after which the deployment fails; 0 means
 	// DefaultProgress.
 	Deadline time.Duration `json:"deadline_ns,omitempty"`
-	// Drain bounds how long a drained replica may finish its requests; 0 means DefaultDrain.
+	// Drain bounds how long a drained replica may finish its requests; 0 means DefaultDrain, which the scheduler
+	// extends to TrafficRules.Timeout where that causes no downtime.
 	Drain time.Duration `json:"drain_ns,omitempty"`
 }
 

@@ -34,6 +34,17 @@ type TrafficRules struct {
 	// Cached lets routers store every response that is marked for shared caches. By default they store only the files
 	// of static sites and responses marked public and immutable. It is stored from LevelRecovery on.
 	Cached bool `json:"cached,omitempty"`
+
+	// Timeout limits the time from the end of a request to the start of its response, and IdleTimeout a pause in either.
+	// 0 means DefaultTimeout and DefaultIdleTimeout.
+	Timeout     time.Duration `json:"timeout_ns,omitempty"`
+	IdleTimeout time.Duration `json:"idle_timeout_ns,omitempty"`
+	// MaxBodyBytes limits the body of a request; 0 means no limit.
+	MaxBodyBytes int64 `json:"max_body_bytes,omitempty"`
+	// MaxConnections limits the WebSockets and event streams on each router; 0 leaves that to the router.
+	MaxConnections int `json:"max_connections,omitempty"`
+	// Headers are added to responses, in place of those with the same name. Each is "Name: value".
+	Headers []string `json:"headers,omitempty"`
 }
 
 // maxPrefixes limits each address list, because routers scan it for every request.
@@ -41,7 +52,8 @@ const maxPrefixes = 500
 
 // Equal reports whether t and u are the same rules.
 func (t TrafficRules) Equal(u TrafficRules) bool {
-	same := slices.Equal(t.Allow, u.Allow) && slices.Equal(t.Deny, u.Deny)
+	same := slices.Equal(t.Allow, u.Allow) && slices.Equal(t.Deny, u.Deny) && slices.Equal(t.Headers, u.Headers)
+	t.Headers, u.Headers = nil, nil
 	t.Allow, t.Deny, u.Allow, u.Deny = nil, nil, nil, nil
 	return same && reflect.DeepEqual(t, u)
 }
@@ -132,6 +144,9 @@ func (t TrafficRules) descriptions(beforeUser, afterRate string) (all []string) 
 	if t.Cached {
 		all = append(all, "cache on")
 	}
+	for _, s := range t.HTTPSettings() {
+		all = append(all, s[0]+" "+format.Excerpt(s[1], 80))
+	}
 	return all
 }
 
@@ -162,7 +177,7 @@ func (t *TrafficRules) Validate() error {
 			}
 		}
 	}
-	return t.Rate.validate()
+	return cmp.Or(t.Rate.validate(), t.validateHTTP())
 }
 
 // ParsePrefix parses an address or a CIDR range and returns it in canonical form: "192.0.2.7" becomes 192.0.2.7/32.

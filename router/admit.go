@@ -35,7 +35,7 @@ func (r *Router) admit(ex *exchange, method, sni string) (failure, bool) {
 			ex.public = ex.authority
 		}
 	}
-	ex.app, ex.noIndex = rt.load, rt.NoIndex
+	ex.app, ex.noIndex, ex.policy = rt.load, rt.NoIndex, rt.policy
 	if rt.Redirect != "" { // the app's rules apply at the redirect target
 		ex.closed = true
 		return failure{status: http.StatusPermanentRedirect, to: r.address(string(rt.Redirect))}, false
@@ -48,6 +48,14 @@ func (r *Router) admit(ex *exchange, method, sni string) (failure, bool) {
 	if f, closed := rt.closed(); closed {
 		ex.closed = true
 		return f, false
+	}
+	if rt.policy.refusesBody(ex.length) {
+		return ex.largeBody(), false
+	}
+	if ex.upgrade || ex.acceptsEvents {
+		if f, ok := r.holdOpen(ex); !ok {
+			return f, false
+		}
 	}
 	if !rt.load.enter(int64(r.limits.InFlight)) {
 		r.counters.busy.Add(1)

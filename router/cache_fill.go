@@ -119,7 +119,8 @@ func (f *cacheFill) readInBackground(v *cacheLookup) reply {
 	}
 	v.q.progress.waitOn(f)
 	alone := f.r.startBackground()
-	alone.progress.responseStarted()
+	alone.progress.admitted(v.ex)
+	alone.progress.responseStarted(f.r.clock.Now())
 	alone.progress.waitOn(f.from)
 	f.r.active.Go(func() {
 		defer f.lookup.load.queue.wakeFirst()

@@ -187,9 +187,10 @@ func (v *cacheLookup) refresh(old *cache.Entry) {
 		return
 	}
 	ex := &exchange{origin: v.ex.origin, start: time.Now(), host: v.ex.host, authority: v.ex.authority, load: v.ex.app,
-		app: &appLoad{}}
+		app: &appLoad{}, policy: v.ex.policy}
 	ex.id = newRequestID()
 	alone := v.r.startBackground()
+	alone.progress.admitted(ex)
 	q := &request{method: []byte(http.MethodGet), out: cache.Revalidating(v.q.out, old), repeats: true, client: alone,
 		progress: &alone.progress}
 	again := &cacheLookup{r: v.r, ex: ex, q: q, req: cache.ReadRequest(q.out), load: v.load, scope: v.scope,
@@ -222,7 +223,7 @@ func (v *cacheLookup) replace(old *cache.Entry) {
 		return
 	}
 	v.ex.countHidden(a.Head().Status)
-	v.q.progress.responseStarted()
+	v.q.progress.responseStarted(v.r.clock.Now())
 	a = v.handleResponse(a, old)
 	for done := false; !done && err == nil; {
 		_, done, err = a.Part(true)

@@ -52,14 +52,17 @@ var (
 	failBusy = failure{status: 503, code: "H-busy", title: "The app is too busy", text: "The app has too many requests in flight.",
 		advice: "Reduce its response time, or add replicas with", run: "paas scale web+1"}
 	failTimeout = failure{status: 504, code: "H-timeout", title: "The app timed out", text: "A replica did not respond in time.",
-		advice: "Check the logs with", run: "paas logs"}
+		advice: "Check the logs, or allow more time with", run: "paas traffic set --timeout DURATION"}
+	failIdleTimeout = failure{status: 504, code: "H-timeout", title: "The app timed out",
+		advice: "Check the logs, or allow longer pauses with", run: "paas traffic set --idle-timeout DURATION"}
 	failDeadline = failure{status: 504, code: "H-timeout", title: "The app timed out", text: "The app did not respond before the client's deadline.",
 		advice: "Check the logs with", run: "paas logs"}
 )
 
 // failureCodes are those that are counted for an app.
 var failureCodes = [...]string{failSlowClient.code, failBroken.code, failConnect.code, failNoReplica.code, failIdle.code, failBusy.code, failTimeout.code,
-	failPassword.code, failAddress.code, failRate.code, failGuesses.code, failStopped.code, failMaintenance.code}
+	failPassword.code, failAddress.code, failRate.code, failGuesses.code, failStopped.code, failMaintenance.code,
+	failLargeBody.code, failConnections.code}
 
 // because is f with a text about this time.
 func (f failure) because(format string, args ...any) failure {
@@ -177,10 +180,12 @@ func (r *Router) faultOf(ex *exchange, err error, why cause) (failure, bool) {
 		return failure{}, false
 	case endedSlowBody:
 		return failSlowClient, true
+	case endedLargeBody:
+		return ex.largeBody(), true
 	case endedBadFraming:
 		return failBadRequest, true
 	case endedIdle:
-		return failTimeout.because("Neither the client nor the replica sent any data for %gs.", r.limits.Idle.Seconds()), true
+		return failIdleTimeout.because("Neither the client nor the replica sent any data for %gs.", ex.policy.idleLimit(&r.limits).Seconds()), true
 	}
 	var taken *takenError
 	var dial *upstream.DialError
@@ -189,6 +194,8 @@ func (r *Router) faultOf(ex *exchange, err error, why cause) (failure, bool) {
 	switch {
 	case errors.Is(err, errNoHost):
 		return failNoHost, true
+	case errors.Is(err, upstream.ErrNodeFull):
+		return failNodeConnections(), true
 	case errors.Is(err, errAsleep):
 		return failNoReplica.because("The app was scaled to zero or starting, and no replica became ready within %gs.", r.limits.Wake.Seconds()), true
 	case errors.Is(err, errNoReplica):
@@ -199,7 +206,7 @@ func (r *Router) faultOf(ex *exchange, err error, why cause) (failure, bool) {
 		return failConnect, true
 	case why == endedLate, !died && errors.As(err, &timeout) && timeout.Timeout():
 		c.timeouts.Add(1)
-		return failTimeout.because("A replica did not start responding within %gs.", r.limits.FirstByte.Seconds()), true
+		return failTimeout.because("A replica did not start responding within %gs.", ex.policy.firstByteLimit(&r.limits).Seconds()), true
 	case ex.outlived():
 		return failDeadline, true
 	}

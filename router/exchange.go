@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"paas/cluster"
@@ -20,32 +21,37 @@ const lingerTime = 500 * time.Millisecond
 // exchange is one request and its answer.
 type exchange struct {
 	origin
-	fields       access.Header // that the client sent
-	sticks       bool          // the app wants clients to stay with a replica
-	noIndex      bool          // responses get X-Robots-Tag
-	token        string        // of the replica that the client was at
-	start        time.Time
-	protocol     string               // that the client speaks
-	host         string               // as in the table
-	authority    string               // host, and the port if the client named one
-	upgrade      bool                 // the client asks for another protocol
-	grpc         bool                 // a call of gRPC
-	callDeadline time.Time            // when the client of that call gives up; zero: never
-	load         *appLoad             // what this exchange counts in; nil if in none
-	app          *appLoad             // the app that it is for; nil if for none
-	closed       bool                 // the app's people let no request through
-	failed       string               // code of the failure that the router answered with; "" if it did not
-	replica      cluster.AllocationID // that answered; "" if none did
-	answered     time.Duration        // until its answer began
-	delay        time.Duration        // until it was sent to up; 0 if that was at once
-	turn         upstream.Ticket      // in up's backlog
-	status       int                  // that the client got; 0 if it left before there was one
-	received     int64                // bytes of the request's body
-	sent         int64                // bytes of the answer's body
-	up           *upstream.Replica
-	cache        cacheUse
-	fromCache    bool            // no replica was
-	stats        *upstream.Stats // compares up's release with another one; nil: nothing does
+	fields        access.Header // that the client sent
+	sticks        bool          // the app wants clients to stay with a replica
+	noIndex       bool          // responses get X-Robots-Tag
+	token         string        // of the replica that the client was at
+	policy        *policy       // of its route
+	length        int64         // of the request's body; -1 if unknown
+	acceptsEvents bool          // the client asks for an event stream
+	longLived     *atomic.Int64 // the router's count of long-lived connections, if this is one
+	exceeded      string        // the traffic setting that ended the exchange, for the log
+	start         time.Time
+	protocol      string               // that the client speaks
+	host          string               // as in the table
+	authority     string               // host, and the port if the client named one
+	upgrade       bool                 // the client asks for another protocol
+	grpc          bool                 // a call of gRPC
+	callDeadline  time.Time            // when the client of that call gives up; zero: never
+	load          *appLoad             // what this exchange counts in; nil if in none
+	app           *appLoad             // the app that it is for; nil if for none
+	closed        bool                 // the app's people let no request through
+	failed        string               // code of the failure that the router answered with; "" if it did not
+	replica       cluster.AllocationID // that answered; "" if none did
+	answered      time.Duration        // until its answer began
+	delay         time.Duration        // until it was sent to up; 0 if that was at once
+	turn          upstream.Ticket      // in up's backlog
+	status        int                  // that the client got; 0 if it left before there was one
+	received      int64                // bytes of the request's body
+	sent          int64                // bytes of the answer's body
+	up            *upstream.Replica
+	cache         cacheUse
+	fromCache     bool            // no replica was
+	stats         *upstream.Stats // compares up's release with another one; nil: nothing does
 }
 
 // outlived reports whether the client of a gRPC call has given up by now. Replicas know
@@ -88,10 +94,24 @@ func (ex *exchange) finish(method, path []byte) {
 	if ex.load != nil {
 		ex.load.leave()
 	}
+	if ex.longLived != nil {
+		ex.longLived.Add(-1)
+		ex.app.longLived.Add(-1)
+	}
 	if ex.app != nil {
 		ex.app.cached.leave(ex)
 		ex.app.finished(ex, method, path)
 		ex.countForCanary()
+	}
+}
+
+// noteEnd records the setting that has ended the exchange, also in the middle of a response.
+func (ex *exchange) noteEnd(why cause) {
+	switch why {
+	case endedLate:
+		ex.exceeded = "timeout"
+	case endedIdle:
+		ex.exceeded = "idle-timeout"
 	}
 }
 

@@ -118,7 +118,7 @@ func (r *Router) sendTo(ex *exchange, up *upstream.Replica, q *request) (reply, 
 		return r.sendH2C(ex, up, q)
 	}
 	for {
-		c, err := up.Conn(q.upload == nil)
+		c, err := connTo(ex, up, q)
 		if err != nil {
 			return nil, err
 		}
@@ -134,6 +134,13 @@ func (r *Router) sendTo(ex *exchange, up *upstream.Replica, q *request) (reply, 
 			return r.resendOnNewConn(up, q)
 		}
 	}
+}
+
+func connTo(ex *exchange, up *upstream.Replica, q *request) (*upstream.Conn, error) {
+	if ex.longLived != nil {
+		return up.DialLongLived()
+	}
+	return up.Conn(q.upload == nil)
 }
 
 // resendOnNewConn repeats a request after the replica closed an idle connection just as the request arrived. Either the

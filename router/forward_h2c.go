@@ -80,15 +80,11 @@ func (r *Router) sendStream(ex *exchange, up *upstream.Replica, q *request) (a r
 	} else {
 		q.progress.requestSent.Store(max(1, int64(r.clock.Now())))
 	}
-	if ex.grpc {
+	if ex.grpc && ex.policy.ownTimeout() == 0 {
 		q.progress.requestSent.Store(-1) // a call may wait for its first event; Limits.Idle applies
 	}
 	q.progress.waitOn(f)
-	pool := up.H2C()
-	if ex.grpc {
-		pool = up.GRPC()
-	}
-	resp, err := pool.RoundTrip(req)
+	resp, err := up.H2C().RoundTrip(req)
 	early.end()
 	if err != nil {
 		q.progress.stopWaiting()

@@ -35,7 +35,7 @@ func (s *http1Conn) exchange() (more bool) {
 	if f, ok := s.admit(); !ok {
 		return s.refuse(f)
 	}
-	s.progress.load.Store(ex.load)
+	s.progress.admitted(ex)
 	out := s.compose(r.lend.Small()[:0])
 	q := request{method: s.head.Method, chunked: s.head.Chunked, client: s, progress: &s.progress}
 	q.out, q.upload, q.repeats = s.body(out)
@@ -60,7 +60,8 @@ func (s *http1Conn) admit() (failure, bool) {
 
 // begin starts the exchange, and determines the request's host and origin.
 func (s *http1Conn) begin() {
-	s.ex = exchange{fields: &s.head, start: time.Now(), protocol: s.protocol(), upgrade: s.head.Upgrades}
+	s.ex = exchange{fields: &s.head, start: time.Now(), protocol: s.protocol(), upgrade: s.head.Upgrades, length: s.head.Length,
+		acceptsEvents: string(s.head.Get("accept")) == eventStreamType}
 	s.progress.begin(s.r.clock.Now())
 	s.until.Store(0)
 	s.unread.Store(s.head.Chunked || s.head.Length > 0)
@@ -106,6 +107,7 @@ func parseHostInfo(said string) hostInfo {
 // finish releases the resources of the exchange and records its metrics.
 func (s *http1Conn) finish() {
 	s.ex.received = s.progress.uploaded.Load()
+	s.ex.noteEnd(s.progress.endCause())
 	s.progress.stop()
 	path, _, _ := bytes.Cut(s.head.Target, []byte("?"))
 	s.ex.finish(s.head.Method, path)
@@ -177,7 +179,7 @@ func (s *http1Conn) body(out []byte) (whole []byte, upload func(body), repeats b
 		return out, nil, false
 	}
 	s.progress.uploading.Store(true)
-	return out, func(to body) { s.uploading.Go(func() { s.upload(to) }) }, false
+	return out, func(to body) { s.uploading.Go(func() { s.upload(s.ex.policy.limitBody(to, &s.progress)) }) }, false
 }
 
 // upload streams the rest of a request's body.
@@ -299,7 +301,7 @@ func (s *http1Conn) sendOwn(status int, fields [][2]string, body []byte) bool {
 		s.progress.endCause() == notEnded && s.keepAlive()
 	out := append(strconv.AppendInt([]byte("HTTP/1.1 "), int64(status), 10), ' ')
 	out = append(append(out, http.StatusText(status)...), "\r\n"...)
-	for _, field := range fields {
+	for _, field := range s.r.withHeaders(&s.ex, fields) {
 		out = wire.AppendField(out, []byte(field[0]), []byte(field[1]))
 	}
 	out = s.appendConnection(append(append(append(out, "Date: "...), s.r.clock.Date()...), "\r\n"...), keep)

@@ -24,8 +24,12 @@ func (s *http1Conn) relay(a reply) bool {
 			return s.broken(a)
 		}
 	}
+	if !s.r.admitStream(&s.ex, a.Head()) {
+		s.end(a, false)
+		return s.refuse(failConnections)
+	}
 	s.ex.status = a.Head().Status
-	s.progress.responseStarted()
+	s.progress.responseStarted(s.r.clock.Now())
 	sent := a
 	if s.head.Minor == 1 { // HTTP/1.0 needs the length
 		sent = s.r.compressors.compress(a, s.head.Get("accept-encoding"), s.head.Method)
@@ -53,6 +57,7 @@ func (s *http1Conn) keepAlive() bool {
 
 // appendHead appends the response head for the client.
 func (s *http1Conn) appendHead(out []byte, h *wire.Head) (head []byte, chunked, keep bool) {
+	s.ex.policy.setHeaders(h)
 	s.r.fixLoopbackHeaders(&s.ex, h)
 	out = append(append(append(out, "HTTP/1.1 "...), h.Line...), "\r\n"...)
 	out = h.AppendResponse(out)

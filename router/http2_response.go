@@ -20,8 +20,12 @@ func (st *stream) relay(a reply, method []byte) bool {
 			return ok && st.refuse(f)
 		}
 	}
+	if !st.conn.r.admitStream(&st.ex, a.Head()) {
+		st.refuse(failConnections)
+		return false
+	}
 	st.ex.status = a.Head().Status
-	st.progress.responseStarted()
+	st.progress.responseStarted(st.conn.r.clock.Now())
 	a = st.conn.r.compressors.compress(a, st.encodings, method)
 	defer releaseCompressor(a)
 	room := st.conn.r.lend.Small()
@@ -57,6 +61,7 @@ func (st *stream) sendInterim(h *wire.Head) { _ = st.send(st.block(nil, h), nil,
 
 // block appends the header block of a response.
 func (st *stream) block(block []byte, h *wire.Head) []byte {
+	st.ex.policy.setHeaders(h)
 	st.conn.r.fixLoopbackHeaders(&st.ex, h)
 	block = wire.AppendStatus(block, h.Status)
 	for _, f := range h.Fields {
@@ -95,7 +100,8 @@ func (st *stream) abortResponse(block []byte) bool {
 	f := failBroken
 	switch {
 	case st.progress.endCause() == endedIdle:
-		f = f.because("Neither the client nor the replica sent any data for %gs.", st.progress.limits.Idle.Seconds())
+		f = f.because("Neither the client nor the replica sent any data for %gs.", st.ex.policy.idleLimit(st.progress.limits).Seconds())
+		f.advice, f.run = failIdleTimeout.advice, failIdleTimeout.run
 	case st.ex.outlived():
 		f = failDeadline
 	}

@@ -212,7 +212,7 @@ func (st *stream) fetch(bare bool) (a reply, refused bool) {
 		r.lend.Put(st.out)
 		return nil, st.refuse(f)
 	}
-	st.progress.load.Store(ex.load)
+	st.progress.admitted(ex)
 	if ex.upgrade { // the client's data is not a request body
 		bare = true
 	}
@@ -221,7 +221,7 @@ func (st *stream) fetch(bare bool) (a reply, refused bool) {
 	*q = request{method: append(st.verb[:0], st.method...), out: head, chunked: !bare && st.length < 0,
 		repeats: bare && !ex.upgrade && idempotent(st.method), client: st, progress: &st.progress}
 	if !bare {
-		q.upload = func(to body) { st.uploading.Go(func() { st.upload(to) }) }
+		q.upload = func(to body) { st.uploading.Go(func() { st.upload(ex.policy.limitBody(to, &st.progress)) }) }
 	}
 	a, err := r.respond(ex, q)
 	r.lend.Put(st.out)
@@ -242,6 +242,7 @@ func (st *stream) admit() (failure, bool) {
 	case !st.validHost:
 		return failBadRequest, false
 	}
+	st.ex.length, st.ex.acceptsEvents = st.length, st.accept == eventStreamType
 	return st.conn.r.admit(&st.ex, st.method, st.conn.sni)
 }
 
@@ -267,6 +268,7 @@ func (st *stream) compose(out []byte, bare bool) []byte {
 // finish releases the resources of the exchange and records its metrics.
 func (st *stream) finish() {
 	st.ex.received = st.progress.uploaded.Load()
+	st.ex.noteEnd(st.progress.endCause())
 	st.progress.stop()
 	path, _, _ := strings.Cut(st.path, "?")
 	st.ex.finish(append(st.verb[:0], st.method...), []byte(path))
@@ -328,7 +330,7 @@ func (st *stream) refuse(f failure) bool {
 func (st *stream) sendOwn(status int, fields [][2]string, body []byte) bool {
 	st.ex.status = status
 	block := st.appendAltSvc(wire.AppendPair(wire.AppendStatus(nil, status), []byte("date"), []byte(st.conn.r.clock.Date())))
-	for _, f := range fields {
+	for _, f := range st.conn.r.withHeaders(&st.ex, fields) {
 		block = wire.AppendPair(block, []byte(f[0]), []byte(f[1]))
 	}
 	if st.method == http.MethodHead {

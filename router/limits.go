@@ -3,6 +3,8 @@ package router
 import (
 	"cmp"
 	"time"
+
+	"paas/cluster"
 )
 
 // Limits bounds what clients and replicas may do. Zero fields get the default
@@ -11,10 +13,12 @@ type Limits struct {
 	Handshake   time.Duration // TLS handshake, a missing certificate's issue included (10 s)
 	Header      time.Duration // request head, from the connection's or the request's first byte (10 s)
 	HeaderBytes int           // request head (32 KiB)
-	// InFlight is how many requests and upgraded connections of one app may be under way
-	// at once, those that wait for a replica included; what comes on top is answered 503
-	// at once (4,096; see InFlightFor).
+	// InFlight is how many requests of one app may be in flight, including those that wait for a replica. Further ones
+	// get 503 (4,096; see InFlightFor).
 	InFlight int
+	// Connections limits the WebSockets and event streams of all apps (8,192), and AppConnections those of an app without
+	// a limit of its own (4,096; see LimitsFor).
+	Connections, AppConnections int
 	// KeepAlive closes client connections that carry no request (60 s).
 	KeepAlive time.Duration
 	// Connect bounds one dial to a replica (3 s: two SYNs are lost before it ends).
@@ -58,6 +62,15 @@ func InFlightFor(memoryBytes int64) int {
 	return int(min(4096, max(256, memoryBytes/8/perRequest)))
 }
 
+// LimitsFor returns the limits for a host's memory and the process's limit of open files. Long-lived connections get a
+// quarter of the memory, and 7/8 of the files at two each. One app leaves a part of both to the others, and stays well
+// below the 28,232 local ports from which Linux connects to one replica.
+func LimitsFor(memoryBytes int64, openFiles uint64) Limits {
+	byMemory, byFiles := max(512, memoryBytes/4/perRequest), int64(min(openFiles, 1<<30)*7/16)
+	return Limits{InFlight: InFlightFor(memoryBytes), Connections: int(min(byMemory, byFiles)),
+		AppConnections: int(min(byMemory/2, byFiles*15/16, 20_000))}
+}
+
 // minProgress is what an unanswered request must bring per Limits.Idle while more than
 // half of Limits.InFlight is in use. It is far below any real upload and far above
 // what slow-body tools send. With room to spare a slow client costs the others nothing.
@@ -66,19 +79,21 @@ const minProgress = 1024
 // WithDefaults returns l with a default for each zero field.
 func (l Limits) WithDefaults() Limits {
 	return Limits{
-		Handshake:    cmp.Or(l.Handshake, 10*time.Second),
-		Header:       cmp.Or(l.Header, 10*time.Second),
-		HeaderBytes:  cmp.Or(l.HeaderBytes, 32<<10),
-		InFlight:     cmp.Or(l.InFlight, 4096),
-		KeepAlive:    cmp.Or(l.KeepAlive, 60*time.Second),
-		Connect:      cmp.Or(l.Connect, 3*time.Second),
-		Reach:        cmp.Or(l.Reach, 1500*time.Millisecond),
-		FirstByte:    cmp.Or(l.FirstByte, 30*time.Second),
-		Wake:         cmp.Or(l.Wake, 30*time.Second),
-		Slot:         cmp.Or(l.Slot, 15*time.Second),
-		Silence:      cmp.Or(l.Silence, time.Second),
-		Idle:         cmp.Or(l.Idle, 55*time.Second),
-		UpstreamIdle: cmp.Or(l.UpstreamIdle, 1500*time.Millisecond),
-		Shutdown:     cmp.Or(l.Shutdown, 10*time.Second),
+		Handshake:      cmp.Or(l.Handshake, 10*time.Second),
+		Header:         cmp.Or(l.Header, 10*time.Second),
+		HeaderBytes:    cmp.Or(l.HeaderBytes, 32<<10),
+		InFlight:       cmp.Or(l.InFlight, 4096),
+		Connections:    cmp.Or(l.Connections, 8192),
+		AppConnections: cmp.Or(l.AppConnections, 4096),
+		KeepAlive:      cmp.Or(l.KeepAlive, 60*time.Second),
+		Connect:        cmp.Or(l.Connect, 3*time.Second),
+		Reach:          cmp.Or(l.Reach, 1500*time.Millisecond),
+		FirstByte:      cmp.Or(l.FirstByte, cluster.DefaultTimeout),
+		Wake:           cmp.Or(l.Wake, 30*time.Second),
+		Slot:           cmp.Or(l.Slot, 15*time.Second),
+		Silence:        cmp.Or(l.Silence, time.Second),
+		Idle:           cmp.Or(l.Idle, cluster.DefaultIdleTimeout),
+		UpstreamIdle:   cmp.Or(l.UpstreamIdle, 1500*time.Millisecond),
+		Shutdown:       cmp.Or(l.Shutdown, 10*time.Second),
 	}
 }

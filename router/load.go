@@ -19,6 +19,9 @@ type appLoad struct {
 	queue       requestQueue  // those of n that wait for a replica
 	reported    atomic.Bool   // the app has had a request or wanted a replica
 	reportedSet *reportedApps // the router's; nil for a load that is not reported
+	// longLived counts those of n that are WebSockets or event streams, and maxLongLived is TrafficRules.MaxConnections.
+	longLived, maxLongLived atomic.Int64
+	hadLongLived            atomic.Bool
 	// Since the app was met: requests that came, and how long their answers took to begin.
 	requests  atomic.Uint64 // to replicas
 	latencies [len(cluster.Latencies{})]atomic.Uint64
@@ -52,10 +55,10 @@ func (l *appLoad) finished(ex *exchange, method, path []byte) {
 	l.sent.Add(uint64(ex.sent))
 }
 
-// enter counts one in, unless most are in.
+// enter counts a request, unless that would be more than most. Long-lived connections do not count against most.
 func (l *appLoad) enter(most int64) bool {
 	l.markReported()
-	if l.n.Add(1) <= most {
+	if l.n.Add(1)-l.longLived.Load() <= most {
 		return true
 	}
 	l.requests.Add(1) // refused ones show how many replicas are missing, too
@@ -138,6 +141,14 @@ func (r *Router) loadLocked(app cluster.AppName, born int64) *appLoad {
 	}
 	l.born = cmp.Or(born, l.born)
 	return l
+}
+
+// requestsInFlight returns the count that Limits.InFlight limits. A nil appLoad has none.
+func (l *appLoad) requestsInFlight() int64 {
+	if l == nil {
+		return 0
+	}
+	return l.n.Load() - l.longLived.Load()
 }
 
 // more reports whether more than n are in. A nil appLoad has none.

@@ -78,7 +78,7 @@ func TestOneAppCannotTakeAll(t *testing.T) {
 	await.True(t, "the goroutines to end", func() bool { return runtime.NumGoroutine() <= base+20 })
 }
 
-// TestUpgradedConnectionsCount: a WebSocket is in flight for as long as it is open.
+// TestUpgradedConnectionsHaveTheirOwnLimit: a WebSocket is in flight for as long as it is open.
 func TestUpgradedConnectionsCount(t *testing.T) {
 	h := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Upgrade") == "" {
@@ -93,24 +93,28 @@ func TestUpgradedConnectionsCount(t *testing.T) {
 		_, _ = io.Copy(io.Discard, c)
 	})
 	inBubble(t, h, func(t *testing.T, b *bubble) {
-		b.r.limits.InFlight = 1
+		const upgrade = "Connection: Upgrade\r\nUpgrade: echo\r\n"
+		b.r.limits.InFlight, b.r.limits.AppConnections = 1, 1
 		ask := func(head string) (io.Closer, int) {
 			c := b.connect()
 			_, _ = io.WriteString(c, "GET / HTTP/1.1\r\nHost: a.localhost\r\n"+head+"\r\n")
 			resp := readResponse(t, bufio.NewReader(c))
 			return c, resp.StatusCode
 		}
-		ws, code := ask("Connection: Upgrade\r\nUpgrade: echo\r\n")
+		ws, code := ask(upgrade)
 		if code != 101 {
 			t.Fatal(code)
 		}
 		time.Sleep(time.Hour) // fake time
-		if _, code := ask(""); code != 503 {
-			t.Errorf("beside the WebSocket: %d, want 503", code)
+		if _, code := ask(""); code != 200 {
+			t.Errorf("a page beside the WebSocket: %d", code)
+		}
+		if _, code := ask(upgrade); code != 503 {
+			t.Errorf("a second WebSocket: %d, want 503", code)
 		}
 		_ = ws.Close()
 		synctest.Wait()
-		if _, code := ask(""); code != 200 {
+		if _, code := ask(upgrade); code != 101 {
 			t.Errorf("after the WebSocket: %d", code)
 		}
 	})

@@ -51,6 +51,7 @@ func (r *Router) Readings() []metric.SampleSet {
 	for app, l := range r.reportedLoadsLocked() {
 		reading := metric.SampleSet{Labels: []string{"app", string(app)}, Born: l.born}
 		l.read(&reading)
+		r.readLongLived(l, &reading)
 		all = append(all, reading)
 		addHosts(app)
 	}

@@ -19,6 +19,7 @@ const (
 	endedLate       // the response did not begin within Limits.FirstByte
 	endedGone       // the client left
 	endedBadFraming // the framing of the request body was ambiguous
+	endedLargeBody  // the request body exceeded the app's limit
 )
 
 // interrupter is anything that an exchange can block on and the sweeper can interrupt.
@@ -32,6 +33,7 @@ type interrupter interface {
 type progressTimer struct {
 	limits *Limits
 	load   atomic.Pointer[appLoad] // of the app; nil while there is none
+	policy atomic.Pointer[policy]  // likewise
 
 	begun        atomic.Int64 // 0 between exchanges
 	lastActivity atomic.Int64 // when a byte last went either way
@@ -62,6 +64,14 @@ func (p *progressTimer) begin(now time.Duration) {
 	p.begun.Store(int64(now))
 }
 
+// admitted applies the limits of an exchange's app.
+func (p *progressTimer) admitted(ex *exchange) {
+	p.load.Store(ex.load)
+	if p.policy.Load() != ex.policy { // a load is cheaper than a store
+		p.policy.Store(ex.policy)
+	}
+}
+
 // complete records that the replica has the whole upload. Its response may already have begun.
 func (p *progressTimer) complete(now time.Duration) {
 	p.requestSent.CompareAndSwap(0, max(1, int64(now)))
@@ -69,7 +79,8 @@ func (p *progressTimer) complete(now time.Duration) {
 }
 
 // responseStarted records that the response has begun, which lifts the first-byte and upload limits.
-func (p *progressTimer) responseStarted() {
+func (p *progressTimer) responseStarted(now time.Duration) {
+	p.lastActivity.Store(int64(now)) // the wait for the response was no pause
 	p.requestSent.Store(-1)
 	p.uploading.Store(false)
 }
@@ -128,10 +139,15 @@ func (p *progressTimer) check(now time.Duration) cause {
 	if at := p.writing.Load(); at != 0 && now-time.Duration(at) >= p.limits.Idle {
 		return endedSlowRead
 	}
-	if at := p.requestSent.Load(); at > 0 && now-time.Duration(at) >= p.limits.FirstByte {
+	sent, policy := p.requestSent.Load(), p.policy.Load()
+	if sent > 0 && now-time.Duration(sent) >= policy.firstByteLimit(p.limits) {
 		return endedLate
 	}
-	if now-time.Duration(p.lastActivity.Load()) >= p.limits.Idle {
+	idle := policy.idleLimit(p.limits)
+	if sent == 0 && !p.reading.Load() { // the request waits for a replica, or for one to read it
+		idle = max(idle, p.limits.Idle, policy.ownTimeout())
+	}
+	if sent <= 0 && now-time.Duration(p.lastActivity.Load()) >= idle {
 		if p.reading.Load() && p.uploading.Load() {
 			return endedSlowBody
 		}
@@ -139,7 +155,7 @@ func (p *progressTimer) check(now time.Duration) cause {
 	}
 	if now >= p.next {
 		n := p.uploaded.Load()
-		if p.uploading.Load() && n-p.counted < minProgress && p.load.Load().more(int64(p.limits.InFlight/2)) {
+		if p.uploading.Load() && n-p.counted < minProgress && p.load.Load().requestsInFlight() > int64(p.limits.InFlight/2) {
 			return endedSlowBody
 		}
 		p.counted, p.next = n, now+p.limits.Idle

@@ -71,6 +71,10 @@ func lineOf(ex *exchange, method string, rawPath []byte, now time.Time) logline.
 		text += " " + ex.failed
 		f = append(f, "code", ex.failed)
 	}
+	if ex.exceeded != "" {
+		text += " (paas traffic set --" + ex.exceeded + ")"
+		f = append(f, "setting", ex.exceeded)
+	}
 	if level == "warn" { // the address helps to find clients that are refused by mistake
 		text += " " + ex.client
 		f = append(f, "client", ex.client)

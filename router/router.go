@@ -70,6 +70,8 @@ type Config struct {
 
 // Router serves the route table. All methods are safe for concurrent use.
 type Router struct {
+	longLived atomic.Int64 // the WebSockets and event streams of all apps
+
 	config        Config
 	limits        Limits
 	log           *slog.Logger
@@ -152,7 +154,7 @@ func newRouter(c Config) *Router {
 	}
 	r.replicas = upstream.NewSet(upstream.Config{
 		Node: c.Node, Dial: c.Dial, Probe: c.Probe, Clock: r.clock, Buffers: &r.lend, Logger: r.log,
-		ConnectTimeout: r.limits.Connect, RemoteConnectTimeout: r.limits.Reach, FirstByteTimeout: r.limits.FirstByte,
+		ConnectTimeout: r.limits.Connect, RemoteConnectTimeout: r.limits.Reach,
 		SilenceTimeout: r.limits.Silence, IdleTimeout: r.limits.UpstreamIdle,
 		Changed: func() { wait.Notify(r.changed) },
 	})

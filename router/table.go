@@ -33,6 +33,7 @@ type route struct {
 	load     *appLoad // shared by all hosts of the app
 	// rules are the app's, shared likewise; nil passes all requests on.
 	rules  *access.Rules
+	policy *policy
 	sticky map[string]*upstream.Replica // by badge
 	// editions are those whose cached responses may be served.
 	editions editions

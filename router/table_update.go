@@ -139,6 +139,8 @@ func (r *Router) newRouteLocked(spec *cluster.Route, page string, now time.Time)
 		load.markReported()
 	}
 	rt := &route{Route: *spec, load: load, rules: load.rules, editions: editionsOf(spec), page: page}
+	rt.policy = newPolicy(spec.Traffic)
+	load.maxLongLived.Store(int64(cmp.Or(spec.Traffic, &cluster.TrafficRules{}).MaxConnections))
 	rt.canary = load.canaryLocked(spec.Canary, now)
 	for _, u := range spec.Upstreams {
 		if r.restartsElsewhere(&u) {
@@ -147,6 +149,7 @@ func (r *Router) newRouteLocked(spec *cluster.Route, page string, now time.Time)
 			continue
 		}
 		replica := r.replicas.List(u)
+		replica.SetTimeout(rt.policy.ownTimeout())
 		rt.replicas = append(rt.replicas, replica)
 		rt.add(replica, r.config.Node, r.config.Zone)
 		r.usage.allocations[u.Allocation]++

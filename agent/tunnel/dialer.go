@@ -28,12 +28,15 @@ func NewDialer(dial func(ctx context.Context, id cluster.NodeID, alpn string) (*
 // *upstream.HostError.
 func (r Dialer) Upstream(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
 	conn, status, err := r.open(ctx, u.Node, preface{Version: tunnelVersion, Allocation: u.Allocation,
-		Instance: u.Instance, Address: u.Address})
+		Instance: u.Instance, Address: u.Address, LongLived: upstream.IsLongLived(ctx)})
 	if err != nil {
 		return nil, err
 	}
 	if status != tunnelOpen {
 		_ = conn.Close() // the tunnel was refused
+		if status == tunnelFull && upstream.IsLongLived(ctx) {
+			return nil, upstream.ErrNodeFull
+		}
 		return nil, cluster.Errorf(cluster.KindUnavailable, "tunnel", "cannot reach replica %s on node %s at %s",
 			u.Instance, u.Node, u.Address).
 			Because("%s", status)

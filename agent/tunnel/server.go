@@ -45,12 +45,13 @@ type Server struct {
 	// member looks up a node. Only routers are admitted.
 	member func(cluster.NodeID) (cluster.Member, bool)
 	// confirm refuses replicas that are not where the near end believes.
-	confirm func(context.Context, cluster.Upstream) error
-	gateway *gateway.Gateway // serves links; nil on a node without apps
-	slots   chan struct{}    // one for each open tunnel
-	public  *tcp.Limiter     // of the tunnels for public ports, which must not displace HTTP or other apps
-	buffers sync.Pool        // of *[]byte
-	log     *slog.Logger
+	confirm   func(context.Context, cluster.Upstream) error
+	gateway   *gateway.Gateway // serves links; nil on a node without apps
+	slots     chan struct{}    // one for each open tunnel for requests
+	longLived chan struct{}    // the same for WebSockets and event streams, which must not displace requests
+	public    *tcp.Limiter     // of the tunnels for public ports, which must not displace HTTP or other apps
+	buffers   sync.Pool        // of *[]byte
+	log       *slog.Logger
 
 	mu   sync.Mutex
 	open map[cluster.NodeID]map[*tls.Conn]context.CancelFunc // guarded by mu
@@ -63,7 +64,7 @@ type Config struct {
 	// Confirm returns an error unless the replica runs at the requested address.
 	Confirm func(context.Context, cluster.Upstream) error
 	Gateway *gateway.Gateway // serves links; nil on a node without apps
-	MaxOpen int              // limit on open tunnels for HTTP, and again for public ports
+	MaxOpen int              // limit on open tunnels for HTTP, and again for long-lived connections and for public ports
 	Logger  *slog.Logger
 }
 
@@ -71,9 +72,10 @@ type Config struct {
 func NewServer(c Config) *Server {
 	return &Server{
 		member: c.Member, confirm: c.Confirm, gateway: c.Gateway, slots: make(chan struct{}, c.MaxOpen), log: c.Logger,
-		public:  tcp.NewLimiter(c.MaxOpen),
-		buffers: sync.Pool{New: func() any { b := make([]byte, tunnelBuffer); return &b }},
-		open:    map[cluster.NodeID]map[*tls.Conn]context.CancelFunc{},
+		longLived: make(chan struct{}, c.MaxOpen),
+		public:    tcp.NewLimiter(c.MaxOpen),
+		buffers:   sync.Pool{New: func() any { b := make([]byte, tunnelBuffer); return &b }},
+		open:      map[cluster.NodeID]map[*tls.Conn]context.CancelFunc{},
 	}
 }
 
@@ -172,18 +174,25 @@ func (t *Server) acquire(p preface) bool {
 		return t.public.Acquire(p.Link.To)
 	}
 	select {
-	case t.slots <- struct{}{}:
+	case t.slotsFor(p) <- struct{}{}:
 		return true
 	default:
 		return false
 	}
 }
 
+func (t *Server) slotsFor(p preface) chan struct{} {
+	if p.LongLived {
+		return t.longLived
+	}
+	return t.slots
+}
+
 func (t *Server) release(p preface) {
 	if p.Version == publicVersion {
 		t.public.Release(p.Link.To)
 	} else {
-		<-t.slots
+		<-t.slotsFor(p)
 	}
 }
 

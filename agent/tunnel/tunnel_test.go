@@ -264,6 +264,21 @@ func TestTunnelRefusals(t *testing.T) {
 	}
 }
 
+func TestLongLivedTunnelsLeaveRoomForRequests(t *testing.T) {
+	e := newTwoEnds(t, identity.RoleServer, 1)
+	up, long := e.replica("a-1", listenAs(t, echoAll)), upstream.WithLongLived(t.Context())
+	for _, ctx := range []context.Context{long, t.Context()} {
+		c, err := e.Upstream(ctx, up)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+	}
+	if _, err := e.Upstream(long, up); !errors.Is(err, upstream.ErrNodeFull) {
+		t.Errorf("a second long-lived tunnel: %v", err)
+	}
+}
+
 func TestTunnelsAreBounded(t *testing.T) {
 	e := newTwoEnds(t, identity.RoleServer, 2)
 	up := e.replica("a-1", listenAs(t, echoAll))

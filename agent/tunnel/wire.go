@@ -30,6 +30,8 @@ type preface struct {
 	Instance   string               `cbor:"3,keyasint,omitempty"` // for logs
 	Address    string               `cbor:"4,keyasint,omitempty"` // IP:port of the container
 	Link       *gateway.Call        `cbor:"5,keyasint,omitempty"` // in place of the three above
+	// LongLived is set for a WebSocket or an event stream. Older nodes ignore it.
+	LongLived bool `cbor:"6,keyasint,omitempty"`
 }
 
 // write sends p: two bytes of length, then CBOR.

@@ -26,12 +26,7 @@ func (f *Fake) Traffic(ctx context.Context, app cluster.AppName) (*api.TrafficIn
 // ChangeTraffic returns the password MADEBYTHESERVER for a user without one.
 func (f *Fake) ChangeTraffic(ctx context.Context, app cluster.AppName, in api.ChangeTraffic) (*api.TrafficInfo, error) {
 	a, err := f.writeApp(ctx, app, call{"ChangeTraffic", app, in.Password.Reveal()}, func(a *App) (err error) {
-		assign(&a.Traffic.User, in.User)
-		assign(&a.Traffic.Allow, in.Allow)
-		if a.Traffic.Allow, err = cluster.ParsePrefixes("allow", a.Traffic.Allow); err == nil && in.Rate != nil {
-			err = a.Traffic.Rate.UnmarshalText([]byte(*in.Rate))
-		}
-		return cmp.Or(err, a.Traffic.Validate())
+		return in.ApplyTo(&a.Traffic.TrafficRules)
 	})
 	if in.User != nil && *in.User != "" && in.Password == "" {
 		a.Traffic.Password = "MADEBYTHESERVER"

@@ -262,6 +262,17 @@ func Traffic() []Key {
 		{Name: "sticky", Field: "Sticky", Type: Boolean, Example: "true", Default: "false", Doc: "Sticky sessions."},
 		{Name: "cache", Field: "Cached", Type: Boolean, Example: "true", Default: "static sites and immutable responses",
 			Doc: "Cache all shareable responses, or none."},
+		{Name: "timeout", Field: "Timeout", Type: Duration, Example: `"5m"`, Default: Short(cluster.DefaultTimeout),
+			MaxDuration: cluster.MaxTimeout, Doc: "The time that a response may take to begin, at least 1s."},
+		{Name: "idle_timeout", Field: "IdleTimeout", Type: Duration, Example: `"10m"`, Default: Short(cluster.DefaultIdleTimeout),
+			MaxDuration: cluster.MaxTimeout, Doc: "The longest pause in an upload or a streamed response, at least 1s."},
+		{Name: "max_body", Field: "MaxBodyBytes", Type: String, Example: `"10M"`, Convert: parsed(cluster.ParseBodySize),
+			Doc: "The size limit of a request body."},
+		{Name: "max_connections", Field: "MaxConnections", Type: Integer, Example: "500", Default: "by the router's memory",
+			Min: 1, Max: cluster.MaxConnections, Doc: "The limit of WebSockets and event streams on each router."},
+		{Name: "headers", Field: "Headers", Type: List, Example: `["X-Frame-Options: DENY"]`,
+			Convert: func(lines any) (any, error) { return cluster.ParseHeaders(lines.([]string)) },
+			Doc:     "Headers that are set in each response."},
 	}
 }
 

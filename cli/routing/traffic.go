@@ -15,7 +15,7 @@ import (
 
 // TrafficVerb returns the command "paas traffic".
 func TrafficVerb() *command.Verb {
-	return &command.Verb{Name: "traffic", Group: command.GroupChange, Summary: "set basic auth, IP allowlists and rate limits",
+	return &command.Verb{Name: "traffic", Group: command.GroupChange, Summary: "set access rules, timeouts, limits and response headers",
 		Examples: []string{"paas traffic set --basic-auth staging", "paas traffic set --allow 192.0.2.0/24 --rate 20/s"},
 		Verbs: []*command.Verb{
 			{Name: "show", Aliases: []string{"list", "ls"}, Summary: "show an app's traffic rules", Needs: command.NeedsApp,
@@ -32,8 +32,14 @@ func TrafficVerb() *command.Verb {
 					&cli.BoolFlag{Name: "sticky", Usage: "enable sticky sessions"},
 					&cli.StringFlag{Name: "cache",
 						Usage: "`on|off`: cache all responses that allow shared caching, or none"},
+					&cli.StringFlag{Name: "timeout", Usage: "`DURATION`: time that a response may take to begin, from 1s to 1h (default 30s)"},
+					&cli.StringFlag{Name: "idle-timeout", Usage: "`DURATION`: longest pause in an upload or a stream, from 1s to 1h (default 55s)"},
+					&cli.StringFlag{Name: "max-body", Usage: "`SIZE`: limit of a request body, such as 10M"},
+					&cli.StringFlag{Name: "max-connections", Usage: "`N`: limit of WebSockets and event streams on each router"},
+					&cli.StringSliceFlag{Name: "header", Usage: "`HEADER`: set a response header, as 'Name: value'; 'Name:' removes the rule"},
 				}, Examples: []string{"paas traffic set --basic-auth staging",
-					"paas traffic set --allow 192.0.2.0/24,2001:db8::/32", "paas traffic set --rate 20/s --sticky"}},
+					"paas traffic set --allow 192.0.2.0/24,2001:db8::/32", "paas traffic set --rate 20/s --sticky",
+					"paas traffic set --timeout 5m --idle-timeout 10m"}},
 			{Name: "unset", Aliases: []string{"rm"}, Summary: "remove traffic rules", Args: "RULE...",
 				Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true, Run: unsetTraffic,
 				About:    "RULE is one of: " + strings.Join(trafficRules, ", ") + ".",
@@ -42,7 +48,8 @@ func TrafficVerb() *command.Verb {
 }
 
 // trafficRules names the rules as their flags do.
-var trafficRules = []string{"basic-auth", "allow", "deny", "rate", "sticky", "cache"}
+var trafficRules = []string{"basic-auth", "allow", "deny", "rate", "sticky", "cache",
+	"timeout", "idle-timeout", "max-body", "max-connections", "header"}
 
 func showTraffic(ctx context.Context, in *command.Invocation) error {
 	info, err := in.Client.Traffic(ctx, in.App)
@@ -75,7 +82,7 @@ func trafficFields(t *cluster.TrafficRules) (fields [][2]string) {
 			fields = append(fields, f)
 		}
 	}
-	return fields
+	return append(fields, t.HTTPSettings()...)
 }
 
 func setTraffic(ctx context.Context, in *command.Invocation) error {
@@ -117,11 +124,39 @@ func setTraffic(ctx context.Context, in *command.Invocation) error {
 		on := word == "on"
 		change.Cache, change.CacheAll = &on, &on
 	}
+	if err := readHTTPFlags(in, &change); err != nil {
+		return err
+	}
 	if change == (api.ChangeTraffic{}) {
 		return cluster.Invalid("traffic", "nothing was changed").Because("no rule was specified").
 			WithHint("see the available rules: paas help traffic set")
 	}
 	return changeTraffic(ctx, in, change)
+}
+
+// readHTTPFlags reads and checks the timeouts, limits and headers.
+func readHTTPFlags(in *command.Invocation, change *api.ChangeTraffic) error {
+	for name, field := range change.Limits() {
+		if !in.IsSet(name) {
+			continue
+		}
+		if *field = new(in.String(name)); **field == "" {
+			return cluster.Invalid(name, "--%s needs a value", name).WithHint("to restore the default: paas traffic unset " + name)
+		}
+	}
+	if err := change.ApplyTo(&cluster.TrafficRules{}); err != nil || !in.IsSet("header") {
+		return err
+	}
+	change.SetHeaders = new(in.Context.StringSlice("header")) // a value may contain commas
+	for _, line := range *change.SetHeaders {
+		if _, value, found := strings.Cut(line, ":"); found && strings.TrimSpace(value) == "" {
+			continue // the server knows which headers can be removed
+		}
+		if _, err := cluster.ParseHeaders([]string{line}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func unsetTraffic(ctx context.Context, in *command.Invocation) error {
@@ -140,6 +175,10 @@ func unsetTraffic(ctx context.Context, in *command.Invocation) error {
 			change.Sticky = new(bool)
 		case "cache":
 			change.Cache, change.CacheAll = new(true), new(false)
+		case "timeout", "idle-timeout", "max-body", "max-connections":
+			*change.Limits()[word] = new(string)
+		case "header":
+			change.Headers = &[]string{}
 		default:
 			return cluster.Invalid("rule", "unknown rule %q", word).
 				Because("valid rules are %s", strings.Join(trafficRules, ", ")).WithHint("show the app's rules: paas traffic")

@@ -41,12 +41,14 @@ const (
 
 	LinkOutage = "paas_link_outage_seconds"
 
-	RouterRequests  = "paas_router_requests_total"
-	RouterErrors    = "paas_router_errors_total"
-	RouterActive    = "paas_router_active_requests"
-	RouterReceived  = "paas_router_received_bytes_total"
-	RouterSent      = "paas_router_sent_bytes_total"
-	RouterDurations = "paas_router_request_duration_seconds"
+	RouterRequests        = "paas_router_requests_total"
+	RouterErrors          = "paas_router_errors_total"
+	RouterActive          = "paas_router_active_requests"
+	RouterConnections     = "paas_router_connections"
+	RouterConnectionLimit = "paas_router_connections_limit"
+	RouterReceived        = "paas_router_received_bytes_total"
+	RouterSent            = "paas_router_sent_bytes_total"
+	RouterDurations       = "paas_router_request_duration_seconds"
 
 	ServiceConnections      = "paas_service_connections"
 	ServiceConnectionsLimit = "paas_service_connections_limit"
@@ -139,6 +141,8 @@ var metrics = []Metric{
 	{RouterRequests, "counter", "Requests to an app, by status class: 1xx to 5xx"},
 	{RouterErrors, "counter", "Requests for which the router responded because the app failed to or a traffic " +
 		"rule blocked them, by code"},
+	{RouterConnections, "gauge", "Open WebSockets and event streams of an app"},
+	{RouterConnectionLimit, "gauge", "Number of WebSockets and event streams that an app can have"},
 	{RouterActive, "gauge", "Requests to an app that are in flight"},
 	{RouterReceived, "counter", "Bytes received in request bodies"},
 	{RouterSent, "counter", "Bytes sent in response bodies"},

@@ -65,11 +65,11 @@ func (l *connPool) get(asks bool) (*Conn, error) {
 		}
 		_ = c.conn.Close()
 	}
-	return l.open()
+	return l.open(context.Background())
 }
 
-func (l *connPool) open() (*Conn, error) {
-	conn, err := l.dial(context.Background())
+func (l *connPool) open(ctx context.Context) (*Conn, error) {
+	conn, err := l.dial(ctx)
 	if err != nil {
 		return nil, &DialError{err}
 	}

@@ -34,7 +34,7 @@ type Replica struct {
 	stats    atomic.Pointer[Stats] // nil unless the app has a canary
 	host     *remote               // nil for this host, or if hosts are not probed
 	held     atomic.Int64          // holders, and retiredBit
-	pools    pools
+	h2c      *http.Transport
 	conns    *connPool
 	changed  func() // Config.Changed
 	listed   int    // calls of Set.List without Unlist; guarded by Set.mu
@@ -79,7 +79,7 @@ func (u *Replica) retire() {
 
 // closeIdle closes the connections without a request in flight.
 func (u *Replica) closeIdle() {
-	u.pools.closeIdle()
+	u.h2c.CloseIdleConnections()
 	u.conns.expire(math.MaxInt64)
 }
 
@@ -119,25 +119,7 @@ type DialError struct{ err error }
 func (e *DialError) Error() string { return "connect: " + e.err.Error() }
 func (e *DialError) Unwrap() error { return e.err }
 
-// pools are the HTTP/2 connections to one replica. Each replica has its own, so that one that leaves
-// takes its idle connections with it and no others.
-type pools struct {
-	h2c   *http.Transport // HTTP/2 without TLS
-	calls *http.Transport // the same for gRPC, whose responses may begin late
-}
-
-func (p pools) closeIdle() {
-	p.h2c.CloseIdleConnections()
-	p.calls.CloseIdleConnections()
-}
-
-func (s *Set) newPools(u cluster.Upstream, host *remote) pools {
-	p := pools{s.newTransport(u, host), s.newTransport(u, host)}
-	p.calls.ResponseHeaderTimeout = 0 // a call may wait for its first event; the router's idle timeout applies
-	return p
-}
-
-// newTransport returns a pool of HTTP/2 connections to one replica.
+// newTransport returns a pool of HTTP/2 connections to one replica. The router enforces the timeouts of requests.
 func (s *Set) newTransport(u cluster.Upstream, host *remote) *http.Transport {
 	t := &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -150,7 +132,6 @@ func (s *Set) newTransport(u cluster.Upstream, host *remote) *http.Transport {
 		DisableCompression:     true, // otherwise it would request gzip and decompress responses
 		MaxIdleConnsPerHost:    1024,
 		IdleConnTimeout:        s.config.IdleTimeout,
-		ResponseHeaderTimeout:  s.config.FirstByteTimeout,
 		MaxResponseHeaderBytes: maxResponseHead,
 		Protocols:              new(http.Protocols),
 	}
@@ -208,13 +189,10 @@ func (u *Replica) Silent(now time.Time) (since time.Time, silent bool) {
 func (u *Replica) Conn(roundTrip bool) (*Conn, error) { return u.conns.get(roundTrip) }
 
 // Dial opens a new HTTP/1 connection.
-func (u *Replica) Dial() (*Conn, error) { return u.conns.open() }
+func (u *Replica) Dial() (*Conn, error) { return u.conns.open(context.Background()) }
 
 // H2C returns the transport for HTTP/2 without TLS.
-func (u *Replica) H2C() *http.Transport { return u.pools.h2c }
-
-// GRPC is like H2C, but the transport has no limit on the time to the head of a response.
-func (u *Replica) GRPC() *http.Transport { return u.pools.calls }
+func (u *Replica) H2C() *http.Transport { return u.h2c }
 
 // Stats returns the counters of u's release, or nil if its app has no canary to compare.
 func (u *Replica) Stats() *Stats { return u.stats.Load() }

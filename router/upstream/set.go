@@ -28,7 +28,6 @@ type Config struct {
 
 	ConnectTimeout       time.Duration // for a dial on this host
 	RemoteConnectTimeout time.Duration // for a dial to a probed host
-	FirstByteTimeout     time.Duration // for the head of an HTTP/2 response
 	SilenceTimeout       time.Duration // until a silent replica is pinged, and again until it is ejected
 	IdleTimeout          time.Duration // for unused connections
 
@@ -81,7 +80,7 @@ func (s *Set) List(u cluster.Upstream) *Replica {
 	up := s.upstreams[key]
 	if up == nil {
 		host := s.remoteLocked(u.Node)
-		up = &Replica{Upstream: u, host: host, pools: s.newPools(u, host), changed: s.config.Changed}
+		up = &Replica{Upstream: u, host: host, h2c: s.newTransport(u, host), changed: s.config.Changed}
 		up.conns = &connPool{
 			clock: s.config.Clock, buffers: s.config.Buffers, idleTimeout: s.config.IdleTimeout,
 			dial: func(ctx context.Context) (net.Conn, error) { return s.connect(ctx, u, host) },
@@ -186,7 +185,7 @@ func (s *Set) Failed(up *Replica, err error) {
 	if !errors.Is(err, context.Canceled) && !(errors.As(err, &timeout) && timeout.Timeout()) {
 		up.markAlive()
 	}
-	if !errors.As(err, &dial) || errors.Is(err, context.Canceled) {
+	if !errors.As(err, &dial) || errors.Is(err, context.Canceled) || errors.Is(err, ErrNodeFull) {
 		return
 	}
 	s.blameHost(up, err)

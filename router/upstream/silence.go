@@ -24,7 +24,12 @@ type silence struct {
 	since   atomic.Int64 // Unix nanoseconds of the first request after the last answer; 0: none waits
 	mute    atomic.Bool  // it leaves pings unanswered: out until it answers anything
 	pinging atomic.Bool
+	timeout atomic.Int64 // see SetTimeout
 }
+
+// SetTimeout sets the time that the replica's app allows for a response. It is not pinged earlier, because a server with
+// a single worker responds to nothing meanwhile.
+func (u *Replica) SetTimeout(d time.Duration) { u.timeout.Store(int64(d)) }
 
 // asked is called when a request goes to the replica.
 func (s *silence) asked() {
@@ -54,7 +59,7 @@ func (s *silence) silent(now time.Time) (since time.Time, mute bool) {
 // suspicious reports whether the replica should be pinged at now.
 func (s *silence) suspicious(now time.Time, after time.Duration) bool {
 	since := s.since.Load()
-	return s.mute.Load() || since != 0 && now.UnixNano()-since >= int64(after)
+	return s.mute.Load() || since != 0 && now.UnixNano()-since >= max(int64(after), s.timeout.Load())
 }
 
 // listen pings replicas that have fallen silent until ctx ends, and tells what is well
@@ -120,7 +125,7 @@ func (s *Set) pingOnce(ctx context.Context, u *Replica) error {
 	if u.Protocol == cluster.ProtocolH2C {
 		req := &http.Request{Method: http.MethodOptions, URL: &url.URL{Scheme: "http", Host: "replica", Opaque: "*"}, Host: u.Address,
 			Header: http.Header{"User-Agent": {"paas-router/1"}}}
-		resp, err := u.pools.h2c.RoundTrip(req.WithContext(ctx))
+		resp, err := u.h2c.RoundTrip(req.WithContext(ctx))
 		if err == nil {
 			_ = resp.Body.Close()
 		}

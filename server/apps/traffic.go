@@ -60,7 +60,7 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 	}
 	info := trafficOf(app)
 	was := info.TrafficRules
-	if err := changeRules(&info.TrafficRules, &in); err != nil {
+	if err := in.ApplyTo(&info.TrafficRules); err != nil {
 		return nil, err
 	}
 	if app.Service != nil && !onlyRemoves(in) {
@@ -93,10 +93,10 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 
 // onlyRemoves reports whether a change sets no rule. Earlier versions accepted rules for databases.
 func onlyRemoves(in api.ChangeTraffic) bool {
-	text := func(s *string) bool { return s == nil || *s == "" }
-	list := func(l *[]string) bool { return l == nil || len(*l) == 0 }
-	off := func(b *bool) bool { return b == nil || !*b }
-	return text(in.User) && in.Password == "" && text(in.Rate) && list(in.Allow) && list(in.Deny) && off(in.Sticky) && off(in.CacheAll)
+	var set cluster.TrafficRules
+	_ = in.ApplyTo(&set) // the caller has validated the change
+	set.Uncached = false
+	return set.Empty() && in.Password == ""
 }
 
 // notesOn returns warnings about surprising effects of changed rules.
@@ -111,41 +111,10 @@ func notesOn(ctx context.Context, st *cluster.State, app *cluster.App, info *api
 	if from, err := netip.ParseAddr(rest.Address(ctx)); err == nil && !from.IsLoopback() && was.Admits(from) && !info.Admits(from) {
 		notes = append(notes, fmt.Sprintf("the app now blocks %s, the address that this change came from", from.Unmap()))
 	}
+	if info.Timeout != was.Timeout {
+		notes = append(notes, releaseplan.DrainWarnings(st, app, info.Timeout)...)
+	}
 	return notes
-}
-
-// changeRules applies all changes of a request except the password.
-func changeRules(rules *cluster.TrafficRules, in *api.ChangeTraffic) (err error) {
-	if in.User != nil {
-		rules.User = *in.User
-	}
-	for _, list := range []struct {
-		name string
-		from *[]string
-		to   *[]string
-	}{{"allow", in.Allow, &rules.Allow}, {"deny", in.Deny, &rules.Deny}} {
-		if list.from == nil {
-			continue
-		}
-		if *list.to, err = cluster.ParsePrefixes(list.name, *list.from); err != nil {
-			return err
-		}
-	}
-	if in.Rate != nil {
-		if err := rules.Rate.UnmarshalText([]byte(*in.Rate)); err != nil {
-			return err
-		}
-	}
-	if in.Sticky != nil {
-		rules.Sticky = *in.Sticky
-	}
-	switch all := in.CacheAll != nil && *in.CacheAll; {
-	case all && (in.Cache == nil || !*in.Cache):
-		return cluster.Invalid("cache", "the cache was not changed").Because("cache_all requires cache to be true")
-	case in.Cache != nil:
-		rules.Cached, rules.Uncached = all, !*in.Cache
-	}
-	return rules.Validate()
 }
 
 // protect sets the password hash for basic auth. It returns the password if it generated one.

@@ -288,6 +288,11 @@ func (w *watcher) tellOutput() error {
 // outcome is what the deployment's end means to who asked for it.
 func (w *watcher) outcome(ctx context.Context, st *cluster.State, x *cluster.Deployment) error {
 	if x.State == cluster.DeploymentSucceeded {
+		if app := st.LookupApp(x.App); app != nil && app.Traffic != nil {
+			for _, warning := range releaseplan.DrainWarnings(st, app, app.Traffic.Timeout) {
+				w.r.Warn(warning)
+			}
+		}
 		w.tellRules(st, x)
 		w.tellStopped(st, x)
 		return nil

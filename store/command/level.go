@@ -22,7 +22,7 @@ func levelNeeded(c Command) int {
 	if g, ok := c.(gated); ok {
 		level = max(level, g.fieldLevel())
 	}
-	level = max(level, projectLevel(c), scheduleLevel(c))
+	level = max(level, projectLevel(c), scheduleLevel(c), routerLevelOf(c))
 	if r, ok := c.(CreateRelease); ok {
 		for _, p := range r.Processes { // any of them: order does not matter
 			if p.Protocol != cluster.ProtocolHTTP1 {
@@ -126,7 +126,7 @@ func CheckLevel(s *cluster.State, c Command) error {
 	set := s.Settings()
 	needed := levelNeeded(c)
 	if !s.Bootstrapped() || needed <= max(set.FeatureLevel, 1) {
-		return nil
+		return checkRouters(s, c)
 	}
 	e := cluster.Conflict("upgrade", "the change cannot be made yet")
 	for n := range s.Nodes() {

@@ -10,7 +10,7 @@ import (
 	"paas/ui/web"
 )
 
-// changeTraffic sets all rules but the password, which has forms of its own.
+// changeTraffic sets the access rules except the password, which has forms of its own.
 func changeTraffic(ctx context.Context, v *web.Visit) (string, error) {
 	words := func(name string) *[]string {
 		list := strings.FieldsFunc(v.Request.PostFormValue(name), func(r rune) bool {
@@ -22,6 +22,32 @@ func changeTraffic(ctx context.Context, v *web.Visit) (string, error) {
 	_, err := v.API.ChangeTraffic(ctx, v.AppName(),
 		api.ChangeTraffic{Allow: words("allow"), Deny: words("deny"), Rate: &rate, Sticky: &sticky})
 	return settings(v), err
+}
+
+// changeLimits sets the timeouts, limits and response headers, and shows the server's warnings.
+func changeLimits(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	change := api.ChangeTraffic{Headers: &[]string{}}
+	for name, field := range change.Limits() {
+		*field = new(strings.TrimSpace(v.Request.PostFormValue(name)))
+	}
+	for line := range strings.Lines(v.Request.PostFormValue("header")) {
+		if line = strings.TrimSpace(line); line != "" {
+			*change.Headers = append(*change.Headers, line)
+		}
+	}
+	info, err := v.API.ChangeTraffic(ctx, a.Name, change)
+	if err != nil {
+		return nil, err
+	}
+	o := &web.Outcome{Heading: "Limits and headers saved", Line: "They apply to new requests.", Back: settings(v)}
+	for _, note := range info.Notes {
+		o.Notes = append(o.Notes, humanize.Capital(note)+".")
+	}
+	return web.OutcomeView(v.AppView(a, "settings", "Settings", "/settings"), o, "paas traffic -a "+string(a.Name)), nil
 }
 
 // makePassword protects the app with a generated password, which the page shows once.
