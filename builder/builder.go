@@ -84,6 +84,9 @@ type Request struct {
 	Commit string
 	// Logins are the credentials for pulls. The first one whose registry contains an image is used.
 	Logins []Login
+	// ExchangeLogin returns the credentials that a registry gets for one of Logins, such as a token for an access key. An
+	// error of KindUnavailable counts as an unreachable registry. Nil sends logins as they are.
+	ExchangeLogin func(context.Context, Login) (Login, error)
 	// CheckRegistry returns an error if the build may not contact the registry of a repository, which is like
 	// "registry.example.com:5000/team/shop". Nil allows all.
 	CheckRegistry func(ctx context.Context, repository string) error

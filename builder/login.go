@@ -5,7 +5,9 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"strings"
+	"time"
 
 	"github.com/distribution/reference"
 	"github.com/docker/docker/api/types/registry"
@@ -77,6 +79,24 @@ func (j *job) loginFor(ref string) Login {
 		}
 	}
 	return Login{}
+}
+
+// pullWithLogin pulls an image with the current credentials of the app's login for it.
+func (j *job) pullWithLogin(ctx context.Context, ref, arch string) (err error) {
+	login := j.loginFor(ref)
+	if j.req.ExchangeLogin != nil {
+		login, err = j.req.ExchangeLogin(ctx, login)
+	}
+	if e, ours := errors.AsType[*cluster.Error](err); ours && ctx.Err() == nil {
+		failed := &pullError{failure: pullDenied, text: e.Reason, at: time.Now()}
+		if cluster.KindOf(e) == cluster.KindUnavailable {
+			failed.failure = pullUnreachable
+		}
+		return failed
+	} else if err != nil {
+		return err
+	}
+	return j.b.engine.pull(ctx, ref, arch, login, j.out)
 }
 
 // fingerprint identifies credentials without revealing them. It is "" for the zero Login.

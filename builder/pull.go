@@ -160,7 +160,7 @@ func (j *job) pull(ctx context.Context, ref, arch, usableBefore string) (detect.
 	if err != nil {
 		return detect.ImageFacts{}, err
 	}
-	err = j.b.engine.pull(ctx, ref, arch, j.loginFor(ref), j.out)
+	err = j.pullWithLogin(ctx, ref, arch)
 	if failed, ok := errors.AsType[*pullError](err); ok {
 		undo()
 		if arch == "" {
@@ -212,7 +212,7 @@ func (j *job) pullFailed(ref string, cause *pullError) *cluster.Error {
 			WithHint("try again later, set registry-mirrors in Docker's daemon.json, or log in: " + login)
 	case cause.failure == pullDenied && used == (Login{}):
 		e = detect.Failed("image", "cannot pull image %s: it is private or does not exist", ref).
-			WithHint("check its name, or log in: " + login)
+			WithHint("check its name, or log in (for all apps, use --all instead of -a): " + login)
 	case cause.failure == pullDenied:
 		e = detect.Failed("image", "cannot pull image %s as user %s", ref, used.Username).
 			WithHint("check its name, and that the token is valid and may read it; to replace the token: " + login)

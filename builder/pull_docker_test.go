@@ -4,6 +4,7 @@ package builder
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"os/exec"
 	"runtime"
@@ -94,6 +95,21 @@ func TestDockerPrebuiltImageFollowsItsTag(t *testing.T) {
 	if res, log := p.succeeds(req); res.Image != second.Image || !strings.Contains(log, "may be outdated") {
 		t.Errorf("without the registry: %v\n%s", res.Image, log)
 	}
+}
+
+func TestDockerPullsUseTheExchangedLogin(t *testing.T) {
+	p := newPuller(t)
+	ref, _ := p.push("private/app:1", "one")
+	var failure error
+	req := Request{App: "blog", Image: ref, Logins: []Login{{cluster.Registry(p.registry.Host), "KEY", "secret"}},
+		ExchangeLogin: func(context.Context, Login) (Login, error) { return p.login()[0], failure }}
+	p.succeeds(req)
+	failure = cluster.Errorf(cluster.KindUnavailable, "registry_login", "down")
+	if _, log := p.succeeds(req); !strings.Contains(log, "may be outdated") {
+		t.Errorf("no warning without a token:\n%s", log)
+	}
+	failure = cluster.Conflict("registry_login", "revoked")
+	p.fails(req, "as user KEY")
 }
 
 func TestDockerPrivateImagesNeedTheAppsLogin(t *testing.T) {

@@ -32,8 +32,9 @@ func RegistryVerb() *command.Verb {
 					"registry.example.com/team, the login applies only to the images below it. paas asks for the password\n" +
 					"or access token, checks it with the registry, and stores it encrypted. Builds use it for --image,\n" +
 					"FROM, COPY --from and base images. An app's own login takes precedence over one for all apps. Other\n" +
-					"apps cannot use an image that was pulled with it, except Docker Hub's official images. Tokens are not\n" +
-					"renewed: if yours expires, as Amazon ECR's do after 12 hours, log in again before you deploy.",
+					"apps cannot use an image that was pulled with it, except Docker Hub's official images. The app need not\n" +
+					"exist yet. For Amazon ECR, give the ID of an access key as the user and its secret as the password:\n" +
+					"paas then gets a new token for each pull.",
 				Flags: scope(&cli.StringFlag{Name: "username", Aliases: []string{"u"}, Usage: "`USER`: user name at the registry"},
 					&cli.BoolFlag{Name: "password-stdin", Usage: "read the password from stdin; the default without a terminal"}),
 				Examples: []string{"paas registry login registry.example.com --username ci -a blog",
@@ -101,6 +102,15 @@ func logInToRegistry(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(saved, func(o *display.Output) {
 		o.Done("logged in to %s as %s for %s", saved.Registry, saved.Username, saved.Scope())
+		if saved.Username == "AWS" {
+			o.Warnf("a token of Amazon ECR expires after 12 hours; to have it renewed, log in with the ID and the secret of an access key")
+		}
+		if saved.App == "" {
+			return
+		}
+		if _, err := in.Client.App(ctx, saved.App); cluster.KindOf(err) == cluster.KindNotFound {
+			o.Warnf("app %s does not exist yet; it gets the login when it is created", saved.App)
+		}
 	})
 }
 

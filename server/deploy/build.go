@@ -36,6 +36,7 @@ func (s *Session) Build(ctx context.Context, req builder.Request, tests Tests) (
 		return nil, err
 	}
 	req.CheckRegistry = registries.PullCheck(d.Plane, app, req.Logins)
+	req.ExchangeLogin = registries.NewECR(d.Plane).Exchange
 	if s.DryRun {
 		if tests.TestSettings != nil || tests.Skipped != "" {
 			r.Warn(cmp.Or(tests.Skipped, "a dry run skips the tests; the deployment runs them, and stops if they fail"))

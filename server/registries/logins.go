@@ -3,6 +3,7 @@ package registries
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/netip"
 	"slices"
 	"time"
@@ -30,10 +31,11 @@ type Config struct {
 type Manager struct {
 	*control.Plane
 	config Config
+	ecr    ECR
 }
 
 // New returns a Manager.
-func New(p *control.Plane, c Config) *Manager { return &Manager{p, c} }
+func New(p *control.Plane, c Config) *Manager { return &Manager{p, c, NewECR(p)} }
 
 // Part returns the API service.
 func (m *Manager) Part() control.Part {
@@ -47,7 +49,7 @@ func (m *Manager) RegistryLogins(ctx context.Context) ([]cluster.RegistryLogin, 
 	}
 	var all []cluster.RegistryLogin
 	for l := range st.RegistryLogins() {
-		if rest.ActorFrom(ctx).May(cluster.RoleViewer, l.App) {
+		if rest.ActorFrom(ctx).May(cluster.RoleViewer, command.LoginScope(st, l.App)) {
 			all = append(all, withoutPassword(l))
 		}
 	}
@@ -95,7 +97,11 @@ func (m *Manager) check(ctx context.Context, l builder.Login) error {
 	}
 	limited, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	err := m.config.Check(limited, l)
+	l, err := m.ecr.Exchange(limited, l)
+	if e, ours := errors.AsType[*cluster.Error](err); ours { // clients would take KindUnavailable for this server's state
+		return cluster.Conflict("registry_login", "%s", e.Message).Because("%s", e.Reason).WithHint(e.Hint)
+	}
+	err = m.config.Check(limited, l)
 	if err != nil && limited.Err() != nil && ctx.Err() == nil {
 		return cluster.Conflict("registry_login", "cannot log in to %s", l.Registry).Because("it did not respond within %s", checkTimeout).
 			WithHint("check the registry's name, and that the servers can reach it")
@@ -118,7 +124,7 @@ func (m *Manager) authorize(ctx context.Context, name string, app cluster.AppNam
 		return "", err
 	}
 	if app != "" {
-		if _, _, err := m.FindApp(ctx, app); err != nil {
+		if err := app.Validate(); err != nil {
 			return "", err
 		}
 	}

@@ -66,3 +66,32 @@ func TestAppsGetTheirOwnLoginsFirst(t *testing.T) {
 		}
 	})
 }
+
+func TestALoginCanPrecedeItsApp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := controltest.New(t)
+		m := New(p, Config{Lookup: noAddresses, Check: func(context.Context, builder.Login) error { return nil }})
+		admin := rest.WithActor(t.Context(), rest.Actor{Name: "admin", Scope: cluster.ScopeAdmin})
+		limited := rest.WithActor(t.Context(), rest.Actor{Name: "ci", Scope: cluster.ScopeAdmin, Apps: []cluster.AppName{"shop"}})
+		in := api.RegistryCredentials{Registry: "example.com", App: "shop", Username: "ci", Password: "secret"}
+		if _, err := m.LogInToRegistry(limited, in); cluster.KindOf(err) != cluster.KindForbidden {
+			t.Errorf("a token that cannot create the app: %v", err)
+		}
+		if _, err := m.LogInToRegistry(admin, in); err != nil {
+			t.Fatal(err)
+		}
+		if visible, _ := m.RegistryLogins(limited); len(visible) > 0 {
+			t.Errorf("a token of an earlier app sees %v", visible)
+		}
+		by := p.By(admin)
+		for i, c := range []command.Command{command.CreateApp{By: by, Name: "blog"}, command.RenameApp{By: by, Name: "blog", To: "shop"},
+			command.CreateApp{By: by, Name: "shop"}} {
+			if _, err := p.Store.Propose(admin, c); (err != nil) != (i == 1) {
+				t.Errorf("%T: %v", c, err)
+			}
+		}
+		if logins, err := LoginsFor(p, p.Store.State(), "shop"); err != nil || len(logins) != 1 {
+			t.Errorf("the new app has %v, %v", logins, err)
+		}
+	})
+}

@@ -259,7 +259,7 @@ func (c RenameApp) apply(d *cluster.Draft) (Outcome, error) {
 	if err := c.To.Validate(); err != nil {
 		return Outcome{}, err
 	}
-	if err := nameFree(d.State(), c.To); err != nil {
+	if err := cmp.Or(nameFree(d.State(), c.To), checkNoEarlyLogin(d.State(), c.To)); err != nil {
 		return Outcome{}, err
 	}
 	if err := cmp.Or(app.NoUpgrade("the database was not renamed"), app.NoChild("nothing was renamed")); err != nil {

@@ -44,6 +44,9 @@ func createChild(b By, d *cluster.Draft, name cluster.AppName, child cluster.Chi
 	if !d.State().NameUnused(name) {
 		return cluster.Conflict("app_exists", "the name %s is in use", name).WithHint("try again")
 	}
+	if err := checkNoEarlyLogin(d.State(), name); err != nil {
+		return err
+	}
 	if _, err := (CreateApp{By: b, Name: name}).apply(d); err != nil {
 		return err
 	}

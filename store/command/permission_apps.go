@@ -188,11 +188,18 @@ func (c RemoveDrain) authorize(p permission) error {
 }
 
 func (c SetRegistryLogin) authorize(p permission) error {
-	return p.needAppOrAll("registry login", c.Login.App)
+	return p.needLogins(c.Login.App)
 }
 
 func (c RemoveRegistryLogin) authorize(p permission) error {
-	return p.needAppOrAll("registry login", c.App)
+	return p.needLogins(c.App)
+}
+
+func (p permission) needLogins(app cluster.AppName) error {
+	if err := p.needAppOrAll("registry login", app); err != nil {
+		return err
+	}
+	return p.needDeveloper(LoginScope(p.state, app))
 }
 
 // needAppOrAll checks a setting that applies to one app, or to all if app is "".

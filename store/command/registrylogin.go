@@ -8,7 +8,7 @@ import (
 )
 
 // SetRegistryLogin stores a login, and replaces an earlier one for the same registry and app. It is refused if the
-// app or the cluster already has cluster.MaxRegistryLogins.
+// app or the cluster already has cluster.MaxRegistryLogins. The app need not exist yet.
 type SetRegistryLogin struct {
 	By
 	Login cluster.RegistryLogin // CreatedAt and CreatedBy are By's
@@ -25,10 +25,8 @@ func (c SetRegistryLogin) apply(d *cluster.Draft) (Outcome, error) {
 	if len(l.Password.Box) == 0 {
 		return Outcome{}, cluster.Invalid("registry_password", "the password is not encrypted")
 	}
-	if l.App != "" {
-		if _, err := liveApp(d, l.App); err != nil {
-			return Outcome{}, err
-		}
+	if err := checkLoginApp(d, l.App); err != nil {
+		return Outcome{}, err
 	}
 	if s.RegistryLogin(l.App, l.Registry) == nil && len(slices.Collect(s.RegistryLoginsOf(l.App))) >= cluster.MaxRegistryLogins {
 		return Outcome{}, cluster.Conflict("registry_logins", "the login was not saved").
@@ -40,6 +38,39 @@ func (c SetRegistryLogin) apply(d *cluster.Draft) (Outcome, error) {
 	c.event(d, cluster.Event{Action: "registry.login", App: l.App, Target: string(l.Registry),
 		Text: fmt.Sprintf("logged in to %s as %s for %s", l.Registry, l.Username, l.Scope())})
 	return Outcome{}, nil
+}
+
+// levelEarlyLogins is the feature level from which a registry login can precede its app.
+const levelEarlyLogins = 5
+
+func checkLoginApp(d *cluster.Draft, name cluster.AppName) error {
+	switch s := d.State(); {
+	case name == "":
+		return nil
+	case s.LookupApp(name) == nil && s.Settings().FeatureLevel >= levelEarlyLogins:
+		return name.Validate()
+	}
+	_, err := liveApp(d, name)
+	return err
+}
+
+// LoginScope returns the app whose roles apply to its registry logins. Until it exists, only cluster-wide roles do.
+func LoginScope(s *cluster.State, app cluster.AppName) cluster.AppName {
+	if s.LookupApp(app) == nil && s.Settings().FeatureLevel >= levelEarlyLogins {
+		return ""
+	}
+	return app
+}
+
+// checkNoEarlyLogin refuses a free name that has a registry login. Otherwise the developer of one app could obtain the
+// login with a rename or a review app.
+func checkNoEarlyLogin(s *cluster.State, name cluster.AppName) error {
+	if logins := slices.Collect(s.RegistryLoginsOf(name)); len(logins) > 0 && name != "" && s.LookupApp(name) == nil {
+		return cluster.Conflict("app_exists", "app name %s is not available", name).
+			Because("a registry login was saved for a new app of that name").
+			WithHint("choose another name, or remove the login: paas registry logout REGISTRY -a " + string(name))
+	}
+	return nil
 }
 
 // RemoveRegistryLogin removes the login of an app, or the cluster-wide login if App is "".

@@ -35,7 +35,6 @@ func TestRegistryLoginsFollowTheirApp(t *testing.T) {
 
 func TestRegistryLoginsAreValidated(t *testing.T) {
 	r := withApp(t)
-	r.refuse(SetRegistryLogin{By: by(2), Login: registryLogin("none")}, cluster.KindNotFound, "app")
 	for code, change := range map[string]func(*cluster.RegistryLogin){
 		"registry":          func(l *cluster.RegistryLogin) { l.Registry = "team" },
 		"registry_user":     func(l *cluster.RegistryLogin) { l.Username = "a:b" },

@@ -1,6 +1,7 @@
 package sources
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,10 +15,14 @@ type registriesPage struct {
 	Logins []cluster.RegistryLogin
 	// Scopes are the apps whose logins the user may change; "" stands for the whole cluster.
 	Scopes []cluster.AppName
+	// AnyApp is set if the user may also change the logins of apps that do not exist yet.
+	AnyApp bool
 }
 
 // Manages reports whether the user may remove the logins of a scope.
-func (p *registriesPage) Manages(app cluster.AppName) bool { return slices.Contains(p.Scopes, app) }
+func (p *registriesPage) Manages(app cluster.AppName) bool {
+	return p.AnyApp && app != "" || slices.Contains(p.Scopes, app)
+}
 
 func showRegistries(ctx context.Context, v *web.Visit) (*web.View, error) {
 	logins, err := v.API.RegistryLogins(ctx)
@@ -28,7 +33,7 @@ func showRegistries(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &registriesPage{Logins: logins}
+	p := &registriesPage{Logins: logins, AnyApp: v.Actor.May(cluster.RoleDeveloper, "")}
 	if v.Actor.May(cluster.RoleOperator, "") {
 		p.Scopes = append(p.Scopes, "")
 	}
@@ -42,7 +47,8 @@ func showRegistries(ctx context.Context, v *web.Visit) (*web.View, error) {
 
 func logIn(ctx context.Context, v *web.Visit) (string, error) {
 	f := v.Form()
-	_, err := v.API.LogInToRegistry(ctx, api.RegistryCredentials{Registry: f.Text("registry"), App: cluster.AppName(f.Text("app")),
+	app := cluster.AppName(cmp.Or(f.Text("new-app"), f.Text("app")))
+	_, err := v.API.LogInToRegistry(ctx, api.RegistryCredentials{Registry: f.Text("registry"), App: app,
 		Username: f.Text("username"), Password: f.Password("password")})
 	return "/registries", err
 }
