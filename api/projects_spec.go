@@ -34,13 +34,15 @@ type ProjectService struct {
 	Image    string           `json:"image,omitempty"`
 	Build    *ServiceBuild    `json:"build,omitempty"`
 	Database *ServiceDatabase `json:"database,omitempty"`
+	// Pull is Project.Pull for this service alone.
+	Pull bool `json:"pull,omitempty"`
 	// Declaration is nil if the app's own source defines its processes.
 	Declaration *cluster.Declaration `json:"declaration,omitempty"`
 	// Replicas omits the process types whose count the file leaves open.
 	Replicas  map[cluster.ProcessType]int               `json:"replicas,omitempty"`
 	Autoscale map[cluster.ProcessType]cluster.Autoscale `json:"autoscale,omitempty"`
 
-	// Env and Files may contain a cluster.Reference to each of Variables.
+	// Env and Files may contain a cluster.Reference to each of Variables, and the Args of Build to the addresses among them.
 	Env       map[string]cluster.Redacted `json:"env,omitempty"`
 	Files     []ServiceFile               `json:"files,omitempty"`
 	Variables map[string]ServiceVariable  `json:"variables,omitempty"`
@@ -62,11 +64,15 @@ type ProjectService struct {
 type ServiceBuild struct {
 	// Digest identifies the source and the other fields. A build is due when it changes.
 	Digest string `json:"digest"`
+	// FormerDigest also covers the files in .dockerignore, as the Digest of older clients did. A release with it is current.
+	FormerDigest string `json:"former_digest,omitempty"`
 	// Dockerfile is a path in the source, and Inline the text of a Dockerfile. Without both, the language is detected.
 	Dockerfile string                      `json:"dockerfile,omitempty"`
 	Inline     string                      `json:"inline,omitempty"`
 	Target     string                      `json:"target,omitempty"`
 	Args       map[string]cluster.Redacted `json:"args,omitempty"`
+	// Secrets has the contents that the Dockerfile can mount, by ID. They are not stored.
+	Secrets map[string][]byte `json:"secrets,omitempty"`
 }
 
 // ServiceDatabase makes a service a managed database. Empty fields have the default, or keep the current value.

@@ -54,6 +54,8 @@ type SourceSettings struct {
 	After     *[]string     `json:"after,omitempty" doc:"The CI checks that a commit must pass"`
 	NoHook    bool          `json:"no_hook,omitempty" doc:"Do not create a webhook"`
 	Paused    bool          `json:"paused,omitempty" doc:"Deploy no commit until the source is resumed"`
+	Folder    *string       `json:"folder,omitempty" doc:"Sets the app's directory in the repository"`
+	Build     *BuildChange  `json:"build,omitempty" doc:"Changes the app's build settings"`
 }
 
 // SourceUpdate pauses or resumes the deploys of a source.

@@ -36,6 +36,9 @@ func (b *Builder) Build(ctx context.Context, req Request) (*Result, error) {
 		return nil, err
 	}
 	masker := buildConfig(req.Config).masker()
+	for _, value := range req.Service.secrets() {
+		masker.AddPassword(value.Reveal())
+	}
 	j := &job{b: b, req: req, masker: masker, out: newOutput(req.Log, b.config.Limits.LogBytes, masker), phases: map[string]time.Duration{}}
 	res, err := b.runJob(ctx, j)
 	return res, masker.Error(err)
@@ -136,6 +139,9 @@ func (j *job) buildFailed(e *engineError) error {
 	}
 	reason := plain.Line(strings.ReplaceAll(plainBuildError(j.masker.Replace(e.text)), "\n", "; "))
 	j.out.lineOnce(" !     ", reason)
+	if cause, hint := j.explainMissing(e.text); cause != "" {
+		return detect.Failed("build", "the build failed").Because("%s", cause).WithHint(hint).Wrap(e)
+	}
 	return detect.Failed("build", "the build failed").Because("%s", reason).WithHint(j.buildHint(e)).Wrap(e)
 }
 
@@ -149,6 +155,9 @@ func (j *job) buildHint(e *engineError) string {
 			return "builds cannot connect to linked apps and databases such as " + host +
 				"; move that step to the release command: paas help release command"
 		}
+	}
+	if j.req.Service != nil && j.req.Commit == "" {
+		return "see the build output above; fix the error and apply again"
 	}
 	return "see the build output above; fix the error, commit and push again"
 }

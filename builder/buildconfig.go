@@ -115,7 +115,7 @@ func (j *job) engineArgs(kind Engine, own map[string]string) (map[string]string,
 // dockerfileArgs returns the build arguments for the app's own Dockerfile.
 func (j *job) dockerfileArgs(text []byte) map[string]string {
 	declared := detect.DeclaredArgs(text)
-	args := j.config().args(j.settings.Manifest.Build.Args, declared)
+	args := buildConfig(j.req.Config).args(j.settings.Manifest.Build.Args, declared)
 	for _, name := range cluster.CommitVariables() {
 		if _, set := args[name]; declared[name] && !set && j.req.Commit != "" {
 			args[name] = j.req.Commit
@@ -149,7 +149,13 @@ func maskCredentials(m *mask.Masker, args map[string]string) {
 	}
 }
 
-func (j *job) config() buildConfig { return j.req.Config }
+// config returns the values that steps can mount as secrets.
+func (j *job) config() buildConfig {
+	if secrets := j.req.Service.secrets(); len(secrets) > 0 {
+		return secrets
+	}
+	return j.req.Config
+}
 
 // warnAboutArgs warns about config values that will be visible in the image's history.
 func (j *job) warnAboutArgs(use detect.DockerfileUse) {

@@ -28,6 +28,11 @@ func (j *job) openFolder(ctx context.Context) (*os.Root, error) {
 			j.step("Using app directory %s", dir)
 		}
 		missing, err := source.Unfetched(ctx, tree, dir)
+		if j.req.Commit != "" {
+			if w := source.ExportWarning(ctx, tree, dir); w != "" {
+				j.warn(w)
+			}
+		}
 		for _, w := range missing {
 			j.warn(w)
 		}

@@ -6,15 +6,12 @@ import (
 	"slices"
 
 	"paas/builder/detect"
+	"paas/builder/source"
 	"paas/cluster"
 )
 
-const (
-	// inlineDockerfile is the name under which Service.Inline is added to the source.
-	inlineDockerfile = ".inline.Dockerfile"
-	// noCommand stands in for the command of a Compose service during its build.
-	noCommand = "command-of-the-compose-file"
-)
+// noCommand stands in for the command of a Compose service during its build.
+const noCommand = "command-of-the-compose-file"
 
 // Service holds the build options of a Compose service.
 type Service struct {
@@ -23,8 +20,18 @@ type Service struct {
 	Dockerfile, Inline string
 	Target             string
 	Args               map[string]string
+	// Secrets are the values that the Dockerfile can mount, by ID. They never become build arguments.
+	Secrets map[string]cluster.Redacted
 	// HasCommand accepts an image without a command.
 	HasCommand bool
+}
+
+// secrets returns Secrets. s may be nil.
+func (s *Service) secrets() buildConfig {
+	if s == nil {
+		return nil
+	}
+	return s.Secrets
 }
 
 // settings returns the settings of a build that reads no paas.toml, Procfile or app.json. s may be nil.
@@ -42,11 +49,12 @@ func (s *Service) read(root *os.Root) (detect.Settings, error) {
 		return detect.Read(root.FS())
 	}
 	settings := s.settings()
+	settings.DockerfileOrigin = "the Compose file"
 	build := &settings.Manifest.Build
 	*build = detect.BuildSettings{Method: detect.MethodDockerfile, Dockerfile: s.Dockerfile, Target: s.Target, Args: s.Args}
 	if s.Inline != "" {
-		build.Dockerfile = inlineDockerfile
-		if err := root.WriteFile(inlineDockerfile, []byte(s.Inline), 0o644); err != nil {
+		build.Dockerfile = source.InlineDockerfile
+		if err := root.WriteFile(source.InlineDockerfile, []byte(s.Inline), 0o644); err != nil {
 			return settings, fmt.Errorf("write the inline Dockerfile: %w", err)
 		}
 	}

@@ -16,3 +16,11 @@ func TestAServiceWithACommandLeavesThatOfTheImage(t *testing.T) {
 		}
 	}
 }
+
+func TestSecretsOfAServiceAreNotBuildArguments(t *testing.T) {
+	s := &Service{Secrets: map[string]cluster.Redacted{"TOKEN": "secret"}}
+	j := &job{req: Request{Service: s}, settings: s.settings()}
+	if args := j.dockerfileArgs([]byte("FROM base\nARG TOKEN")); len(args) > 0 || j.config()["TOKEN"] != "secret" {
+		t.Errorf("got arguments %v and secrets %v", args, j.config())
+	}
+}

@@ -10,7 +10,6 @@ import (
 	"sync"
 
 	"paas/api"
-	"paas/builder/source"
 	"paas/cluster"
 	"paas/project/compose"
 )
@@ -133,10 +132,10 @@ func (a *applier) release(ctx context.Context, s api.ProjectService) error {
 	}
 	request := api.ApplyService{Project: a.file.Project.Name, Service: s, Skipped: a.file.Project.Skipped,
 		Pull: a.file.Project.Pull, MoveData: a.file.Project.MoveData, IfRelease: plans[i].Latest}
-	if dir, builds := a.file.Contexts[s.Name]; builds && plans[i].NeedsSource {
+	if upload, builds := a.file.Contexts[s.Name]; builds && plans[i].NeedsSource {
 		r, w := io.Pipe()
 		defer r.Close()
-		go func() { w.CloseWithError(source.Archive(ctx, dir, w)) }()
+		go func() { w.CloseWithError(upload.Archive(ctx, w)) }()
 		request.Source = r
 	}
 	res, err := a.client.ApplyService(ctx, plans[i].App, request, a.reporter(s.Name))

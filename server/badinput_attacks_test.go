@@ -179,7 +179,7 @@ var bodies = map[string]string{
 	"add-registry-login": `{"registry":"example.com","app":"blog","username":"ci","password":"wrong"}`,
 	// Both the URL and the token are invalid, so that no single change makes the server connect anywhere.
 	"set-source": `{"url":"none://git.example.com/a","token":"hunter2 x","username":"ci","ca":"","branch":"main","forge":"gitea",` +
-		`"github_app":false,"after":["ci"],"no_hook":false,"paused":false}`,
+		`"github_app":false,"after":["ci"],"no_hook":false,"paused":false,"folder":"api","build":{` + sampleBuild + `}}`,
 	"deploy-git": `{"url":"none://git.example.com/a","token":"hunter2 x","username":"ci","ca":"","ref":"main",` +
 		`"description":"d","canary":"10%","fresh":false,"no_test":false,"dry_run":false,` + sampleSettings + `}`,
 	"inspect-repository": `{"url":"none://git.example.com/a","token":"hunter2 x","username":"ci","ca":"","branch":"main",` +

@@ -18,7 +18,7 @@ func (s Settings) With(app cluster.BuildSettings) (_ Settings, warnings []string
 	switch {
 	case app.Dockerfile == "":
 	case b.Method == MethodAuto, b.Method == MethodDockerfile && b.Dockerfile == "":
-		b.Method, b.Dockerfile, s.dockerfileFromApp = MethodDockerfile, app.Dockerfile, true
+		b.Method, b.Dockerfile, s.DockerfileOrigin = MethodDockerfile, app.Dockerfile, "the app's settings"
 	case b.Dockerfile != app.Dockerfile:
 		overridden("Dockerfile path")
 	}

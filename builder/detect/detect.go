@@ -69,8 +69,8 @@ var pythonCommandRE = cluster.Pattern(`^(exec\s+)?(python[0-9.]*|gunicorn|uvicor
 
 func (s Settings) ownDockerfile(fsys fs.FS) (Detection, error) {
 	d := Detection{Method: MethodDockerfile, Reason: "Dockerfile", Dockerfile: "Dockerfile"}
-	if s.dockerfileFromApp {
-		d.Reason = "the app's settings"
+	if s.DockerfileOrigin != "" {
+		d.Reason = s.DockerfileOrigin
 	} else if s.Manifest.Build.Method == MethodDockerfile {
 		d.Reason = ManifestFile
 	}

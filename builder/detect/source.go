@@ -45,8 +45,8 @@ type Settings struct {
 	Manifest *Manifest
 	procfile Procfile
 	AppJSON  *AppJSON
-	// dockerfileFromApp is set if With has chosen the Dockerfile.
-	dockerfileFromApp bool
+	// DockerfileOrigin names what has chosen the Dockerfile, unless that is the source tree.
+	DockerfileOrigin string
 }
 
 // Read parses the files that describe an app.

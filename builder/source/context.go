@@ -137,9 +137,14 @@ func dockerIgnore(fsys fs.FS, spec Spec) (m *patternmatcher.PatternMatcher, file
 	if err != nil {
 		return nil, file, err
 	}
+	m, err = parseDockerIgnore(file, text, spec)
+	return m, file, err
+}
+
+func parseDockerIgnore(file, text string, spec Spec) (m *patternmatcher.PatternMatcher, err error) {
 	patterns, err := ignorefile.ReadAll(strings.NewReader(text))
 	if err != nil {
-		return nil, file, detect.FailedAt(file, 0, "%s", err)
+		return nil, detect.FailedAt(file, 0, "%s", err)
 	}
 	if spec.Dir != "." {
 		patterns = slices.DeleteFunc(patterns, func(p string) bool { return excludesDir(p, spec.Dir) })
@@ -150,9 +155,9 @@ func dockerIgnore(fsys fs.FS, spec Spec) (m *patternmatcher.PatternMatcher, file
 		}
 	}
 	if m, err = patternmatcher.New(patterns); err != nil {
-		return nil, file, detect.FailedAt(file, 0, "%s", err)
+		return nil, detect.FailedAt(file, 0, "%s", err)
 	}
-	return m, file, nil
+	return m, nil
 }
 
 // excludesDir reports whether a pattern excludes all of dir.

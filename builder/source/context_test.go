@@ -352,14 +352,14 @@ func TestArchiveAgreesWithGit(t *testing.T) {
 		}
 		git("init", "-q")
 		want := strings.TrimSpace(git("-c", "core.quotePath=false", "-c", "core.excludesFile=", "ls-files", "-o", "--exclude-standard"))
-		tr, err := workTree(t.Context(), root)
-		if err != nil {
+		var out bytes.Buffer
+		if _, err := (Upload{Dir: root.Name()}).WriteTar(t.Context(), &out); err != nil {
 			t.Fatal(err)
 		}
 		var got []string
-		for _, f := range tr.files {
-			if !f.info.IsDir() {
-				got = append(got, f.name)
+		for _, name := range names(t, &out) {
+			if !strings.HasSuffix(name, "/") {
+				got = append(got, name)
 			}
 		}
 		if diff := cmp.Diff(strings.Split(want, "\n"), got); diff != "" && strings.Join(got, "\n") != want {

@@ -12,13 +12,19 @@ import (
 // ignoreRule is one line of a .gitignore or .paasignore.
 type ignoreRule struct {
 	base    string // folder that the file lies in
+	file    string // ".gitignore" or ".paasignore"
 	re      *regexp.Regexp
 	negated bool
 	dirOnly bool
 }
 
 // ignoreFiles are read in every folder, in this order; later rules win.
-var ignoreFiles = []string{".gitignore", ".paasignore"}
+var ignoreFiles = []string{gitIgnoreFile, paasIgnoreFile}
+
+const (
+	gitIgnoreFile  = ".gitignore"
+	paasIgnoreFile = ".paasignore"
+)
 
 // readIgnore returns the rules that a folder adds.
 func readIgnore(fsys fs.FS, dir string) ([]ignoreRule, error) {
@@ -36,6 +42,7 @@ func readIgnore(fsys fs.FS, dir string) ([]ignoreRule, error) {
 		}
 		for line := range strings.SplitSeq(string(data), "\n") {
 			if r, ok := parseIgnore(dir, line); ok {
+				r.file = name
 				rules = append(rules, r)
 			}
 		}
@@ -106,11 +113,11 @@ func ignorePattern(glob string) string {
 	return b.String()
 }
 
-// ignored applies rules, nearest and last first, to an entry.
-func ignored(rules []ignoreRule, name string, d fs.DirEntry) bool {
+// lastMatch returns the rule that decides about an entry, or nil.
+func lastMatch(rules []ignoreRule, name string, kind fs.FileMode) *ignoreRule {
 	for i := len(rules) - 1; i >= 0; i-- {
 		r := rules[i]
-		if r.dirOnly && !d.IsDir() {
+		if r.dirOnly && !kind.IsDir() {
 			continue
 		}
 		rel := name
@@ -121,8 +128,11 @@ func ignored(rules []ignoreRule, name string, d fs.DirEntry) bool {
 			}
 		}
 		if r.re.MatchString(rel) {
-			return !r.negated
+			return &rules[i]
 		}
 	}
-	return false
+	return nil
 }
+
+// excludes reports whether r, which may be nil, leaves out what it matches.
+func (r *ignoreRule) excludes() bool { return r != nil && !r.negated }

@@ -165,8 +165,8 @@ func addDomain(ctx context.Context, in *command.Invocation) error {
 			o.Notef("  %s\n", line)
 		}
 		if app, err := in.Client.App(ctx, in.App); err == nil && app.Project != nil && redirect == "" {
-			o.Notef("  Project      SERVICE_URL variables use this domain only if x-paas.domains in the file lists it\n"+
-				"               for a template: paas apply --template NAME -p %s --domain %s\n", app.Project.Name, d.Host)
+			o.Notef("  Project      the next paas apply of %s updates SERVICE_URL and SERVICE_FQDN variables to the main domain:\n"+
+				"               the first in x-paas.domains, or else the first that was added\n", app.Project.Name)
 		}
 	})
 }

@@ -58,7 +58,8 @@ func Verb() *command.Verb {
 }
 
 func setFlags() []cli.Flag {
-	return append(AccessFlags(),
+	return append(slices.Concat(AccessFlags(), command.BuildFlags()),
+		&cli.StringFlag{Name: "folder", Usage: "`DIR`: set the app's directory in the repository"},
 		&cli.StringFlag{Name: "branch", Usage: "`BRANCH`: set the app's deploy branch; by default main, or else master"},
 		&cli.StringSliceFlag{Name: "after", Usage: "`CHECK`: deploy a commit only after this CI check has passed; repeatable; \"\" removes all"},
 		&cli.BoolFlag{Name: "github-app", Usage: "use the cluster's GitHub App instead of a token; requires the cluster-wide developer role"},
@@ -72,6 +73,14 @@ func readSettings(in *command.Invocation) (s api.SourceSettings, err error) {
 		if err := s.Forge.Validate(); err != nil {
 			return s, err
 		}
+	}
+	if in.IsSet("folder") {
+		s.Folder = new(in.String("folder"))
+	}
+	if build, err := in.BuildChange(); err != nil {
+		return s, err
+	} else if build != (api.BuildChange{}) {
+		s.Build = &build
 	}
 	if in.IsSet("after") { // not split at commas, which the names of matrix jobs contain
 		s.After = new(slices.DeleteFunc(append([]string{}, in.Context.StringSlice("after")...), func(name string) bool { return name == "" }))

@@ -1,24 +1,22 @@
 package compose
 
 import (
-	"archive/tar"
 	"cmp"
-	"compress/gzip"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
-	"fmt"
-	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/compose-spec/compose-go/v2/types"
+
 	"paas/api"
-	"paas/builder/source"
 	"paas/cluster"
 )
+
+// maxBuildSecretBytes is BuildKit's limit.
+const maxBuildSecretBytes = 500 << 10
 
 // readImage decides where the service's image comes from. A service may use the image that another one builds.
 func (s *service) readImage(ctx context.Context) {
@@ -35,10 +33,14 @@ func (s *service) readImage(ctx context.Context) {
 		return
 	case build == nil:
 		s.out.Image = s.Image
+		s.readPullPolicy()
 		return
 	case s.isolated:
 		s.refuse("build", "name an image instead, or run paas apply in the project's directory", "a build needs the project's files")
 		return
+	}
+	if s.Image != "" && s.PullPolicy != "" && !among("build never", s.PullPolicy) {
+		s.note("pull_policy", "to pull the image instead, remove build", "the image is built from the local files")
 	}
 	dir := resolve(s.root, cmp.Or(build.Context, "."))
 	if info, err := os.Stat(dir); strings.Contains(build.Context, "://") || strings.HasPrefix(build.Context, "git@") {
@@ -53,21 +55,18 @@ func (s *service) readImage(ctx context.Context) {
 	}
 	s.listFile(s.name, dir, "build context")
 	b := &api.ServiceBuild{Inline: build.DockerfileInline, Target: build.Target, Args: map[string]cluster.Redacted{}}
-	for name, value := range build.Args {
-		if value != nil {
-			b.Args[name] = cluster.Redacted(*value)
-		} else if passed, ok := s.lookup(name); ok {
-			b.Args[name] = cluster.Redacted(passed)
+	for name := range build.Args {
+		if value, set := s.buildArg(build, name); set {
+			b.Args[name] = cluster.Redacted(value)
 		}
 	}
 	if b.Inline == "" && !s.accept("build.dockerfile", s.findDockerfile(dir, build.Dockerfile, b)) {
 		return
 	}
-	files, err := s.digest(ctx, dir)
-	if s.accept("build", err) {
-		options, _ := json.Marshal(b) // strings always encode
-		sum := sha256.Sum256(append(options, files...))
-		b.Digest, s.out.Build, s.Contexts[s.name] = hex.EncodeToString(sum[:]), b, dir
+	s.readBuildSecrets(build, b)
+	upload, err := s.uploadFor(dir, build.Dockerfile, b)
+	if s.accept("build.dockerfile", err) && s.accept("build", s.identify(ctx, upload, b)) {
+		s.out.Build, s.Contexts[s.name] = b, upload
 	}
 }
 
@@ -85,35 +84,72 @@ func (s *service) findDockerfile(dir, name string, b *api.ServiceBuild) (err err
 	return err
 }
 
-// digest identifies the files of a build context. It skips the Compose files and .env, or each change of a service would
-// rebuild all others.
-func (l *loader) digest(ctx context.Context, dir string) ([]byte, error) {
-	if sum, known := l.digests[dir]; known {
-		return sum, nil
+// reviewBuildArgs refuses the arguments whose values are not known before a build. Public addresses are.
+func (s *service) reviewBuildArgs() {
+	if s.Build == nil {
+		return
 	}
-	r, w := io.Pipe()
-	defer r.Close()
-	go func() { w.CloseWithError(source.Archive(ctx, dir, w)) }()
-	unzipped, err := gzip.NewReader(r)
-	if err != nil {
-		return nil, err
+	for _, name := range slices.Sorted(maps.Keys(s.Build.Args)) {
+		value, _ := s.buildArg(s.Build, name)
+		for _, variable := range cluster.References(name + value) {
+			if !addressRE().MatchString(variable) || s.Deployed.NoRevisions { // older servers do not fill them in
+				s.checkPlaceholders("build.args", cluster.Reference(variable))
+			}
+		}
 	}
-	hash := sha256.New()
-	for files := tar.NewReader(unzipped); ; {
-		h, err := files.Next()
-		if err == io.EOF {
-			l.digests[dir] = hash.Sum(nil)
-			return l.digests[dir], nil
-		} else if err != nil {
-			return nil, err
+}
+
+func (s *service) buildArg(build *types.BuildConfig, name string) (value string, set bool) {
+	if given := build.Args[name]; given != nil {
+		return *given, true
+	}
+	return s.lookup(name)
+}
+
+func (s *service) readBuildSecrets(build *types.BuildConfig, b *api.ServiceBuild) {
+	b.Secrets = map[string][]byte{}
+	for _, ref := range build.Secrets {
+		key, id, secret := "build.secrets:"+ref.Source, cmp.Or(ref.Target, ref.Source), s.model.Secrets[ref.Source]
+		switch {
+		case b.Dockerfile == "" && b.Inline == "":
+			s.refuse(key, "move it to environment, which the build of a detected language gets", "only a Dockerfile can mount a secret")
+		case s.Deployed.NoRevisions:
+			s.refuse(key, "upgrade the cluster: paas help upgrading", "a server is too old for build secrets")
+		case id == "config":
+			s.refuse(key, "give it another target, and use that in the Dockerfile", "the ID config is reserved")
+		case secret.Environment != "":
+			value, set := s.lookup(secret.Environment)
+			if b.Secrets[id] = []byte(value); !set {
+				s.refuse(key, "set it in .env or the environment", "variable %s is not set", secret.Environment)
+			}
+			s.checkPlaceholders("build.secrets", value)
+		case secret.File != "":
+			path := resolve(s.root, secret.File)
+			s.listFile(s.name, path, "build secret")
+			content, whole, err := s.readFile(path, maxBuildSecretBytes)
+			if b.Secrets[id] = content; os.IsNotExist(err) {
+				s.refuse(key, "", "file %s not found", s.shown(path))
+			} else if s.accept(key, err) && !whole {
+				s.refuse(key, "", "%s is larger than %d KiB", s.shown(path), maxBuildSecretBytes>>10)
+			}
+		default:
+			s.refuse(key, "define it under secrets, with file or environment", "%s is not defined in the file", ref.Source)
 		}
-		path := filepath.Join(dir, h.Name)
-		if path == filepath.Join(l.root, ".env") || slices.ContainsFunc(l.documents, func(d *document) bool { return d.path == path }) {
-			continue
-		}
-		_, _ = fmt.Fprintf(hash, "%q %q %c %t %d\n", h.Name, h.Linkname, h.Typeflag, h.Mode&0o100 != 0, h.Size) // a hash never fails
-		if _, err := io.Copy(hash, files); err != nil {
-			return nil, err
+	}
+}
+
+// readPullPolicy reads pull_policy for a service that is not built.
+func (s *service) readPullPolicy() {
+	switch s.PullPolicy {
+	case "", types.PullPolicyMissing, types.PullPolicyIfNotPresent, types.PullPolicyBuild:
+	case types.PullPolicyNever:
+		s.differs("pull_policy", "replace it with build, or remove it and copy the image to the leader with docker load",
+			"never is not supported, because the cluster does not have the images of this machine")
+	default:
+		if s.legacy() {
+			s.note("pull_policy", "to look for a newer image: paas apply --pull", "ignored, because %s", legacyReason)
+		} else if s.out.Pull = true; s.PullPolicy != types.PullPolicyAlways {
+			s.note("pull_policy", "", "each apply looks for a newer image, as with always")
 		}
 	}
 }

@@ -19,7 +19,7 @@ const (
 		deploy.replicas deploy.resources deploy.resources.limits deploy.resources.reservations deploy.resources.limits.memory
 		deploy.resources.limits.pids deploy.resources.reservations.memory deploy.resources.reservations.cpus deploy.mode
 		deploy.update_config deploy.update_config.order restart deploy.restart_policy
-		build.context build.dockerfile build.dockerfile_inline build.target build.args`
+		build.context build.dockerfile build.dockerfile_inline build.target build.secrets pull_policy`
 	// nestedKeys have keys that are reviewed one by one.
 	nestedKeys = "build deploy deploy.resources deploy.resources.limits deploy.resources.reservations deploy.update_config"
 	// hostKeys give a container access to the host.
@@ -47,14 +47,12 @@ var unsupportedKeys = map[string]string{
 	"provider":                  "remove the service, or use x-paas.managed",
 	"models":                    "run the model server as a service",
 	"build.additional_contexts": "copy the files into the build context",
-	"build.secrets":             "build the image elsewhere, and name it with image",
 	"build.ssh":                 "build the image elsewhere, and name it with image",
 }
 
 // ignoredKeys explain why a key has no effect.
 var ignoredKeys = map[string]string{
 	"logging":                      "paas collects the logs",
-	"pull_policy":                  "an image is pulled when its name changes, or with --pull",
 	"platform":                     "each node runs the image for its own architecture",
 	"cpus":                         "paas has no CPU limits; x-paas.cpu reserves CPU",
 	"deploy.resources.limits.cpus": "paas has no CPU limits; x-paas.cpu reserves CPU",
@@ -98,6 +96,8 @@ func (s *service) reviewKey(key string, value any) {
 			s.reviewKey(key+"."+sub, nested[sub])
 		}
 	case among(placeholderKeys, key), among("labels label_file deploy.labels", key): // their readers check the variables
+	case key == "build.args":
+		s.reviewBuildArgs()
 	case key == "container_name", key == "hostname":
 		s.refuseCredentials(key, text)
 	case among(translatedKeys, key):

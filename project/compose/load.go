@@ -17,6 +17,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"paas/api"
+	"paas/builder/source"
 	"paas/cluster"
 )
 
@@ -57,8 +58,8 @@ type Result struct {
 	Project api.Project
 	// Notes name what is ignored or changed. The project must not be applied if there are Refusals.
 	Notes, Refusals []api.PlanNote
-	// Contexts has the build directory of each service with a build.
-	Contexts map[string]string
+	// Contexts has the build context of each service with a build.
+	Contexts map[string]source.Upload
 	// LocalFiles lists what was read, besides the Compose files that the user has selected.
 	LocalFiles []LocalFile
 
@@ -123,7 +124,7 @@ type loader struct {
 	services []*service
 	// volumes maps the name of each volume to its source in the file, to find collisions.
 	volumes map[cluster.VolumeName]string
-	digests map[string][]byte
+	digests map[string]contextDigest
 	// writable and middlewares are the results of writablePaths and definedMiddlewares.
 	writable    []string
 	middlewares map[string]restriction
@@ -132,13 +133,13 @@ type loader struct {
 func newLoader(o Options) *loader {
 	l := &loader{Options: o, virtual: map[string][]byte{}, env: map[string]string{}, defaults: map[string]string{},
 		variables: map[string]api.ServiceVariable{}, secrets: map[string]string{}, volumes: map[cluster.VolumeName]string{},
-		digests: map[string][]byte{}, budget: fileBudget(), includedEnv: map[string]string{}, visited: map[[sha256.Size]byte]bool{},
+		digests: map[string]contextDigest{}, budget: fileBudget(), includedEnv: map[string]string{}, visited: map[[sha256.Size]byte]bool{},
 		tracer: newTracer(), includedMarks: map[[2]string]string{}, secretSources: map[string]bool{}, commands: map[string][]word{},
 		unset: map[string]bool{}, inCommands: map[string]bool{}, required: map[string]string{}}
 	if o.isolated {
 		l.virtual[filepath.Join(o.Dir, ".env")], l.budget = o.dotenv, textBudget()
 	}
-	l.Contexts, l.Result.loader = map[string]string{}, l
+	l.Contexts, l.Result.loader = map[string]source.Upload{}, l
 	return l
 }
 

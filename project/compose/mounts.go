@@ -126,8 +126,8 @@ func (s *service) mountWithOptions(key, source string, v types.ServiceVolumeConf
 
 // isSource reports whether a mounted path is the service's build context, or contains it.
 func (s *service) isSource(source string) bool {
-	dir, builds := s.Contexts[s.name]
-	rel, err := filepath.Rel(resolve(s.root, source), dir)
+	upload, builds := s.Contexts[s.name]
+	rel, err := filepath.Rel(resolve(s.root, source), upload.Dir)
 	return builds && err == nil && filepath.IsLocal(rel) && s.inProject(source)
 }
 

@@ -211,10 +211,13 @@ func (s *service) envKey(name, value string) string {
 	return name
 }
 
-// collectVariables lists the placeholders that the service's environment and files use.
+// collectVariables lists the placeholders that the service's environment, build arguments and files use.
 func (s *service) collectVariables() {
 	var names []string
 	for _, value := range s.out.Env {
+		names = append(names, cluster.References(value.Reveal())...)
+	}
+	for _, value := range cmp.Or(s.out.Build, &api.ServiceBuild{}).Args {
 		names = append(names, cluster.References(value.Reveal())...)
 	}
 	for _, f := range s.out.Files {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"syscall"
 	"time"
@@ -101,6 +102,9 @@ func boundedRun(cmd *exec.Cmd) error {
 // Archive writes the tree of a commit to w as a tar. env gives access to objects
 // in quarantine.
 func (r *Repositories) Archive(ctx context.Context, repo, commit string, env []string, w io.Writer) error {
+	if err := exportAttributes(repo); err != nil {
+		return fmt.Errorf("read commit %s: %w", commit, err)
+	}
 	cmd := r.Command(ctx, append([]string{"GIT_DIR=" + repo}, env...), "archive", "--format=tar", commit)
 	var stderr bytes.Buffer
 	cmd.Dir, cmd.Stdout, cmd.Stderr = repo, w, &stderr
@@ -116,6 +120,19 @@ func (r *Repositories) Archive(ctx context.Context, repo, commit string, env []s
 		return fmt.Errorf("read commit %s: %w: %s", commit, err, format.PlainText(stderr.String()))
 	}
 	return nil
+}
+
+// exportAttributes keeps .gitattributes in archives even if it excludes itself, so that a build can tell what is missing.
+func exportAttributes(repo string) error {
+	const rule = ".gitattributes -export-ignore\n"
+	file := filepath.Join(repo, "info", "attributes")
+	if text, _ := os.ReadFile(file); string(text) == rule {
+		return nil
+	}
+	if err := os.Mkdir(filepath.Dir(file), 0o700); err != nil && !os.IsExist(err) {
+		return err
+	}
+	return os.WriteFile(file, []byte(rule), 0o600)
 }
 
 // crashed reports whether a process was killed by its own fault. Crafted trees can crash git.

@@ -31,6 +31,11 @@ func checkSize(in api.Project) error {
 		for _, value := range s.Env {
 			texts = append(texts, value.Reveal())
 		}
+		if s.Build != nil {
+			for _, value := range s.Build.Args {
+				texts = append(texts, value.Reveal())
+			}
+		}
 		for _, f := range s.Files {
 			texts = append(texts, string(f.Content))
 		}

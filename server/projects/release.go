@@ -132,6 +132,7 @@ func (p *pass) compare(s *service) (*update, error) {
 		changes = nil
 	}
 	s.recordAll(changes)
+	p.noteAddedHosts(s)
 	for _, w := range warnings {
 		p.note(s, "", "", "%s", strings.Replace(w, "paas.toml or app.json", "the file", 1))
 	}
@@ -153,17 +154,23 @@ func (p *pass) compareImage(s *service, u *update) error {
 	if current == nil {
 		op = add
 	}
+	build, digest, err := p.buildOptions(s)
 	switch {
+	case err != nil:
+		return at("build.args", err)
 	case s.Image != "" && was.Prebuilt != s.Image:
 		if err := cluster.ValidateImageRef(s.Image); err != nil {
 			return at("image", err)
 		}
 		s.record(op, "image", "%s", strings.TrimPrefix(was.Prebuilt+" → "+s.Image, " → "))
-	case s.Build != nil && was.SourceDigest != s.Build.Digest:
-		s.record(op, "build", "source %.12s", s.Build.Digest)
+	case s.Build != nil && !s.builtFrom(was, digest):
+		s.record(op, "build", "source %.12s", digest)
 	case p.project.Pull && (s.Image != "" || s.Build != nil):
 		u.IfNewer = true
 		s.record(change, "image", "pull again, and release if it is newer")
+	case s.Pull && s.Image != "":
+		u.IfNewer = true
+		s.record(change, "image", "pull again because of pull_policy, and release if it is newer")
 	case current == nil && s.Declaration != nil:
 		return cluster.Conflict("no_release", "the service has no image to keep").WithHint("give it image or build, and remove x-paas.code")
 	case current == nil:
@@ -172,14 +179,7 @@ func (p *pass) compareImage(s *service, u *update) error {
 	default:
 		return nil
 	}
-	u.newImage = true
-	if b := s.Build; b != nil {
-		u.SourceDigest = fmt.Sprintf("%.64s", b.Digest)
-		u.build = &builder.Service{Dockerfile: b.Dockerfile, Inline: b.Inline, Target: b.Target, Args: map[string]string{}}
-		for name, value := range b.Args {
-			u.build.Args[name] = value.Reveal()
-		}
-	}
+	u.newImage, u.build, u.SourceDigest = true, build, digest
 	return nil
 }
 

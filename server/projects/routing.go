@@ -3,6 +3,7 @@ package projects
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -21,6 +22,42 @@ func (p *pass) hostOf(app cluster.AppName, d api.AddDomain) cluster.Hostname {
 		return settings.PortHost(app, d.Port)
 	}
 	return settings.Host(app)
+}
+
+// addedHost returns the main domain for an address variable if the file names none: the oldest one that a user has added to
+// its port, so that further domains do not move a site. It returns "" if there is none.
+func (p *pass) addedHost(v api.ServiceVariable) cluster.Hostname {
+	app := p.st.LookupApp(p.apps[v.Service])
+	if app == nil || v.Host != "" || v.Kind != api.VariableURL && v.Kind != api.VariableHost {
+		return ""
+	}
+	var oldest cluster.Domain
+	for d := range p.st.DomainsOf(app.Name) {
+		if d.Port == v.Port && d.Redirect == "" && !d.Host.Wildcard() && d.Host != p.hostOf(app.Name, api.AddDomain{Port: v.Port}) &&
+			(oldest.Host == "" || d.CreatedAt.Before(oldest.CreatedAt)) {
+			oldest = *d
+		}
+	}
+	return oldest.Host
+}
+
+// noteAddedHosts explains changes that may have their cause outside the file.
+func (p *pass) noteAddedHosts(s *service) {
+	if !slices.ContainsFunc(s.plan.Changes, func(c api.PlanChange) bool {
+		return c.Op == change && slices.Contains([]string{"env", "files", "build"}, c.Subject)
+	}) {
+		return
+	}
+	users := map[cluster.Hostname][]string{}
+	for name, v := range s.Variables {
+		if host := p.addedHost(v); host != "" {
+			users[host] = append(users[host], name)
+		}
+	}
+	for _, host := range slices.Sorted(maps.Keys(users)) {
+		p.note(s, "", "to choose another, list it first in x-paas.domains", "the added domain %s is used for %s",
+			host, strings.Join(sorted(users[host]), ", "))
+	}
 }
 
 // domains returns the domains that a service needs in addition to its default one, with redirects last.

@@ -1,6 +1,7 @@
 package projects
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -45,7 +46,7 @@ func (p *pass) address(s *service, v api.ServiceVariable) (cluster.Redacted, err
 		return "", cluster.NotFound("project", "a variable refers to service %.60q, which is skipped or does not exist", v.Service)
 	}
 	if v.Kind != api.VariableDatabase {
-		host := p.hostOf(name, api.AddDomain{Host: v.Host, Port: v.Port})
+		host := p.hostOf(name, api.AddDomain{Host: cmp.Or(v.Host, p.addedHost(v)), Port: v.Port})
 		if v.Kind == api.VariableURL {
 			return cluster.Redacted(p.config.URL(host)), nil
 		}

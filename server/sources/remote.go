@@ -20,10 +20,11 @@ import (
 
 // Remote is the repository of a source. It needs no Close, and is safe for concurrent use.
 type Remote struct {
-	endpoint *endpoint
-	forge    cluster.Forge
-	cache    *cache
-	folder   string // the app's setting
+	endpoint   *endpoint
+	forge      cluster.Forge
+	cache      *cache
+	folder     string // the app's setting
+	dockerfile string // likewise
 }
 
 // Open returns the source of an app, or KindNotFound if it has none. It does not connect.
@@ -35,7 +36,8 @@ func (m *Manager) Open(_ context.Context, app *cluster.App) (*Remote, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Remote{endpoint: e, forge: app.Source.Forge, cache: m.trackerOf(app.Source.ID).cache, folder: app.Folder}, nil
+	return &Remote{endpoint: e, forge: app.Source.Forge, cache: m.trackerOf(app.Source.ID).cache, folder: app.Folder,
+		dockerfile: app.OwnBuildSettings().Dockerfile}, nil
 }
 
 // purpose binds an encrypted value to its source and its use.

@@ -16,6 +16,7 @@ import (
 	"paas/server/control"
 	"paas/server/forge"
 	"paas/server/outgoing"
+	"paas/server/releaseplan"
 	"paas/store/command"
 )
 
@@ -65,6 +66,10 @@ func (m *Manager) checkSettings(ctx context.Context, st *cluster.State, app *clu
 	if in.Branch != "" {
 		errs = append(errs, cluster.ValidateBranch(in.Branch))
 	}
+	if update := m.buildUpdate(ctx, app, in); update != nil {
+		_, err := releaseplan.Simulate(st, *update)
+		errs = append(errs, command.CheckLevel(st, *update), err)
+	}
 	if in.Forge != "" {
 		errs = append(errs, in.Forge.Validate())
 	}
@@ -87,6 +92,17 @@ func (m *Manager) checkSettings(ctx context.Context, st *cluster.State, app *clu
 		}
 	}
 	return nil
+}
+
+// buildUpdate returns the command that changes the app's directory and build settings, or nil if the request has neither.
+func (m *Manager) buildUpdate(ctx context.Context, app *cluster.App, in api.SourceSettings) *command.UpdateApp {
+	c := &command.UpdateApp{By: m.By(ctx), Name: app.Name, Folder: in.Folder}
+	if in.Build != nil {
+		c.Build = new(in.Build.Apply(app.OwnBuildSettings()))
+	} else if in.Folder == nil {
+		return nil
+	}
+	return c
 }
 
 // draft returns the source for a request, without a forge if it is new. For the URL of the app's source, it keeps the
@@ -253,6 +269,9 @@ func (m *Manager) store(
 		}
 	} else {
 		out.HookSecret, err = m.hookSecret(s)
+	}
+	if update := m.buildUpdate(ctx, app, in); err == nil && update != nil { // first, because a new source deploys immediately
+		_, err = m.Store.Propose(ctx, *update)
 	}
 	if err == nil {
 		_, err = m.Store.Propose(ctx, command.SetSource{By: m.By(ctx), App: app.Name, Source: *s, Branch: in.Branch,

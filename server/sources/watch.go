@@ -81,7 +81,7 @@ func (c *clone) differs(ctx context.Context, w watchList, from, to string) (bool
 func (r *Remote) changes(ctx context.Context, serving, ref, commit string) (changed bool, err error) {
 	changed = true
 	err = r.cache.with(ctx, r.endpoint, ref, commit, func(c *clone) error {
-		w := c.watchList(ctx, commit, r.folder)
+		w := r.watched(ctx, c, commit)
 		if !w.all() && checkCommit(serving) == nil && (c.has(serving) || c.fetch(ctx, "", serving) == nil) {
 			changed, _ = c.differs(ctx, w, serving, commit)
 		}
@@ -112,7 +112,7 @@ func (r *Remote) unchangedReason(ctx context.Context, base, commit string) strin
 func (r *Remote) Touches(ctx context.Context, pr forge.PullRequest) (touched bool, err error) {
 	touched = true
 	err = r.cache.with(ctx, r.endpoint, pr.Ref, pr.Commit, func(c *clone) error {
-		w, base := c.watchList(ctx, pr.Commit, r.folder), "refs/heads/"+pr.BaseBranch
+		w, base := r.watched(ctx, c, pr.Commit), "refs/heads/"+pr.BaseBranch
 		if w.all() || !validRef(base) || !validRef(pr.Ref) {
 			return nil
 		}

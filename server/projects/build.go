@@ -1,0 +1,51 @@
+package projects
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+
+	"paas/api"
+	"paas/builder"
+	"paas/cluster"
+)
+
+// buildOptions returns the options of a service's build and their digest, which covers the addresses in its arguments.
+// Both are zero for a service without a build.
+func (p *pass) buildOptions(s *service) (_ *builder.Service, digest string, err error) {
+	b := s.Build
+	if b == nil {
+		return nil, "", nil
+	}
+	o := &builder.Service{Dockerfile: b.Dockerfile, Inline: b.Inline, Target: b.Target, Args: map[string]string{},
+		Secrets: map[string]cluster.Redacted{}}
+	for id, content := range b.Secrets {
+		o.Secrets[id] = cluster.Redacted(content)
+	}
+	digest = fmt.Sprintf("%.64s", b.Digest)
+	addresses := map[string]cluster.Redacted{}
+	for _, arg := range slices.Sorted(maps.Keys(b.Args)) {
+		for _, name := range cluster.References(b.Args[arg].Reveal()) {
+			v, known := s.Variables[name]
+			if !known {
+				continue
+			}
+			if v.Kind != api.VariableURL && v.Kind != api.VariableHost {
+				return nil, "", cluster.Invalid("variable_unset", "variable %.60s is not the address of a service", name).
+					WithHint("check its name, or set it in .env")
+			}
+			if addresses[name], err = p.address(s, v); err != nil {
+				return nil, "", err
+			}
+			digest = fmt.Sprintf("%x", sha256.Sum256([]byte(digest+addresses[name].Reveal())))
+		}
+		o.Args[arg] = cluster.ExpandReferences(b.Args[arg].Reveal(), addresses)
+	}
+	return o, digest, nil
+}
+
+// builtFrom reports whether a release has the build with a digest.
+func (s *service) builtFrom(r *cluster.Release, digest string) bool {
+	return r.SourceDigest == digest || r.SourceDigest != "" && r.SourceDigest == s.Build.FormerDigest
+}

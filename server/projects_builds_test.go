@@ -1,0 +1,61 @@
+package server
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"paas/api"
+	"paas/project"
+	"paas/project/compose"
+	"paas/scripts/fixture"
+)
+
+func TestAddressVariablesFollowTheMainDomain(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		const file = `services: {web: {image: "web:1", ports: ["80"], environment: {HOST: $SERVICE_FQDN_WEB}}}`
+		h := newHost(t)
+		h.apply(file)
+		for _, d := range []api.AddDomain{{Host: "old.example.com", Redirect: "shop-web.localhost"}, {Host: "z.example.com"}, {Host: "a.example.com"}} {
+			if _, err := h.client.AddDomain(t.Context(), "shop-web", d); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+			synctest.Wait()
+		}
+		h.wantPlan(file, "the added domain z.example.com is used for SERVICE_FQDN_WEB")
+		listed := strings.Replace(file, "ports:", "x-paas: {domains: [own.example.com]}, ports:", 1)
+		for _, step := range [][2]string{{file, "z.example.com"}, {listed, "own.example.com"}, {file, "z.example.com"}} {
+			if h.apply(step[0]); h.configOf("shop-web")["HOST"] != step[1] {
+				t.Errorf("got %v, want %s", h.configOf("shop-web"), step[1])
+			}
+		}
+		h.wantPlan(strings.Replace(file, "ports:", "pull_policy: always, ports:", 1), "pull again", "pull_policy")
+	})
+}
+
+func TestANewDomainRebuildsAServiceThatEmbedsIt(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		dir := fixture.Dir(t, map[string]string{"Dockerfile": "FROM base", "Procfile": "web: ok",
+			"compose.yaml": `{name: shop, services: {web: {ports: ["80"], build: {args: {URL: $SERVICE_URL_WEB}}}}}`})
+		file, err := compose.Load(t.Context(), compose.Options{Dir: dir, Lookup: func(string) (string, bool) { return "", false }})
+		if err != nil {
+			t.Fatal(err)
+		}
+		builds := func() bool {
+			plan, _ := h.plan(file.Project)
+			if _, err := project.Apply(t.Context(), h.client, file, plan, func(string) func(api.Progress) { return nil }); err != nil {
+				t.Fatal(err)
+			}
+			return plan.Services[0].NeedsSource
+		}
+		if !builds() || builds() {
+			t.Error("want one build for two applies")
+		}
+		if _, err := h.client.AddDomain(t.Context(), "shop-web", api.AddDomain{Host: "shop.example.com"}); err != nil || !builds() || builds() {
+			t.Errorf("want one build for the new domain: %v", err)
+		}
+	})
+}
