@@ -41,7 +41,7 @@ type Container struct {
 	PortVariable uint16 `json:"port_variable,omitempty"`
 	// FirstRestarts is the number of crashes that a replica may have in an app's first deployment.
 	FirstRestarts int `json:"first_restarts,omitempty"`
-	// Restart applies to replicas that have never passed a health check with a port. Those that have are servers, and
+	// Restart applies to replicas that have never passed a health check. Those that have are servers, and
 	// always start again.
 	Restart RestartPolicy `json:"restart,omitempty"`
 	// AdaptCommand keeps the adjustments of a process without options: a shell forwards the stop signal, and Apache's

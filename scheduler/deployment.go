@@ -40,6 +40,10 @@ func (p *pass) convict(v *appView) bool {
 		if r.a.Release != v.rolling.Release || !r.running() || r.lost() {
 			continue
 		}
+		if p.cannotPassCheck(v, r) {
+			p.fail(v, p.failure(r, codeUnhealthy))
+			return true
+		}
 		if code := evidence(&r.a.Observed); code != "" && !v.mayRestart(r, code) && !p.nodesFault(v, r) {
 			p.fail(v, p.failure(r, code))
 			return true
@@ -56,6 +60,17 @@ func (p *pass) convict(v *appView) bool {
 		}
 	}
 	return false
+}
+
+// cannotPassCheck reports whether r lacks the program of its health check. An entrypoint may still install it, so this
+// does not apply if the same check has worked with the same image, or if the user has asked for a long boot.
+func (p *pass) cannotPassCheck(v *appView, r *replica) bool {
+	check := v.target.Processes[r.a.Type].Check
+	if !strings.HasPrefix(r.a.Observed.Reason, cluster.LacksCheckProgram) || check.Boot > cluster.ServiceBootLimit {
+		return false
+	}
+	was, err := p.state.Release(v.app.Name, v.app.Current)
+	return err != nil || was.Image.Digest != v.target.Image.Digest || !slices.Equal(was.Processes[r.a.Type].Check.Command, check.Command)
 }
 
 // mayRestart reports whether r's crashes are within the number that its process has in an app's first deployment.

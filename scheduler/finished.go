@@ -11,6 +11,7 @@ func (p *pass) retireFinished(v *appView, g *group) {
 		held := s != nil && s.finished != nil
 		switch {
 		case !r.running() || held && s.finished == r:
+		case r.a.Finished() && r.fresh && s == nil && r.a.Slot <= v.app.Scaled(g.typ): // stopped, as during a restore
 		case r.a.Finished() && v.rolling != nil && r.a.Release == v.app.Current:
 		case r.a.Finished(), held && s.finished.a.Completed():
 			p.drain(r)

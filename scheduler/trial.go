@@ -39,7 +39,7 @@ func (v *appView) unstableReplica() *replica {
 			if !r.fresh || !r.running() || r.lost() || g.slot(r) == nil || o.StartedAt.IsZero() || r.a.Completed() {
 				continue
 			}
-			if o.Restarts > 1 || o.Restarts > 0 && !serves {
+			if o.Restarts > 1 || o.Restarts > 0 && !serves || r.a.Finished() {
 				return r
 			}
 		}

@@ -22,7 +22,7 @@ services:
 // completedOf lets an app settle, checks that all of its replicas have completed, and returns them.
 func (h *host) completedOf(app cluster.AppName) (ids []cluster.AllocationID) {
 	h.t.Helper()
-	passTime(2 * time.Minute)
+	passTime(40 * time.Second)
 	for a := range h.server.Store.State().ReplicasOf(app) {
 		if ids = append(ids, a.ID); !a.Completed() {
 			h.t.Errorf("%s has not completed: %+v", a.Instance(), a)
@@ -86,6 +86,23 @@ func (m *model) applyWithSeed(a, b int) error {
 	return nil
 }
 
+func TestARestoreDoesNotRunASeedAgain(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		m := newModel(t)
+		seed := `seed: {image: "seed:1", command: crash 0, volumes: ["data:/data"]}`
+		if err := m.applyServices(append(modelServices(0, 0), seed), m.confirm); err != nil {
+			t.Fatal(err)
+		}
+		first := m.leader().completedOf("shop-seed")
+		if err := m.restoreInPlace("shop-web", 0); err != nil {
+			t.Fatal(err)
+		}
+		if now := m.leader().completedOf("shop-seed"); len(first) != 1 || !slices.Equal(now, first) {
+			t.Errorf("replicas %v became %v", first, now)
+		}
+	})
+}
+
 func TestServicesWithoutARestartPolicyAreNotRunAgainForIt(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const file = `
@@ -95,11 +112,22 @@ services:
 `
 		h := newHost(t)
 		old := h.translate(strings.Replace(file, `"no"`, `"no", x-paas: {schedule: once}`, 1))
-		old.Services[1].Declaration.Container().Restart = ""
+		old.Services[1].Declaration.Container().Restart, old.Revision = "", 0
 		if err := h.applySteps(old, 9); err != nil {
 			t.Fatal(err)
 		}
-		h.wantNoChanges(file)
-		h.wantPlan(strings.ReplaceAll(file, "web:1", "web:2"), "always → on-failure", "once, until it exits")
+		for image, changes := range map[string]bool{"web:1": false, "web:2": true} {
+			next := h.translate(strings.ReplaceAll(file, "web:1", image))
+			next.Revision = 0
+			_, text := h.plan(next)
+			if strings.Contains(text, "always → on-failure") != changes || strings.Contains(text, "once, until it exits") != changes ||
+				strings.Contains(text, "schedule") {
+				t.Errorf("%s: %s", image, text)
+			}
+		}
+		h.apply(file)
+		if _, text := h.plan(old); !strings.Contains(text, "would read the file differently") {
+			t.Errorf("an older CLI: %s", text)
+		}
 	})
 }

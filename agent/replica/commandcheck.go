@@ -85,7 +85,7 @@ func (c *commandCheck) exec(ctx context.Context, container string) error {
 	case err == nil:
 		err = fmt.Errorf("its health check exited with code %d%s", code, c.excerpt(string(output)))
 		if lacksProgram(string(output), c.command, c.r.assignment().Process.Command) {
-			return missingProgramError{err}
+			return fmt.Errorf("%s: %w", cluster.LacksCheckProgram, err)
 		}
 		return err
 	}

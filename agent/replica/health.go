@@ -209,11 +209,7 @@ func (r *replica) bootTimer(c cluster.Check) *time.Timer {
 // judge counts a check's outcome.
 func (r *replica) judge(c cluster.Check, err error) happening {
 	streak := cmp.Or(c.Failures, cluster.DefaultCheckFailures)
-	_, hopeless := errors.AsType[missingProgramError](err)
 	switch {
-	case hopeless && r.phase == phaseStarting:
-		r.obs.Reason = cluster.LacksCheckProgram + ": " + err.Error()
-		return bootLimit
 	case err == nil && r.phase != phaseHealthy:
 		return checkPassed
 	case err == nil:

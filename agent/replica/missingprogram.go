@@ -8,9 +8,6 @@ import (
 	"paas/cluster"
 )
 
-// missingProgramError is the failure of a health check whose program the image lacks. Waiting does not help.
-type missingProgramError struct{ error }
-
 var (
 	// notFoundRE captures the program in the errors of runc, and of ash, dash and bash.
 	notFoundRE = cluster.Pattern(`exec: \\?"([^"\\]+)\\?": (?:executable file not found|stat )|` +

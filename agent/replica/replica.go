@@ -84,7 +84,7 @@ type replica struct {
 	healthyFor  time.Duration
 	pid         int
 
-	served    bool      // it has been healthy with a port, so no restart policy ends it
+	served    bool      // it has passed a health check, so no restart policy ends it
 	outside   bool      // its last end was not its own doing
 	returned  time.Time // when such an end last led to a start at once
 	crash     crash     // the last that was
@@ -235,7 +235,8 @@ func (r *replica) account(h happening, to phase) {
 	case h == exited && to == phaseBackoff:
 		r.obs.Restarts++
 	}
-	r.served = r.served || (to == phaseHealthy || to == phaseUnhealthy) && r.obs.Address != ""
+	checked := r.obs.Address != "" || r.assignment().Process.Check.Kind == cluster.CheckCommand
+	r.served = r.served || checked && (to == phaseHealthy || to == phaseUnhealthy)
 	if to != phaseHealthy && !r.healthyFrom.IsZero() {
 		r.healthyFor = time.Since(r.healthyFrom)
 		r.obs.HealthySince, r.healthyFrom = time.Time{}, time.Time{}

@@ -16,8 +16,13 @@ func (s *service) runsOnce() bool {
 		return schedule == onceSchedule
 	}
 	isSetup := slices.ContainsFunc(s.services, func(o *service) bool { return o != s && o.ext.Setup == s.name })
-	isJob := s.triggers != nil || s.ext.settings["timeout"] != nil
+	isJob := s.triggers != nil || s.ext.settings["timeout"] != nil || s.Deployed.NoRevisions && !s.isServer()
 	return s.awaited(types.ServiceConditionCompletedSuccessfully) || isSetup || isJob && s.Restart == types.RestartPolicyNo
+}
+
+// isServer reports whether the file shows that the service must keep running, so that any exit is a failure.
+func (s *service) isServer() bool {
+	return s.public != nil || len(s.Ports)+len(s.Expose)+len(s.out.Ports) > 0 || s.awaited(types.ServiceConditionHealthy)
 }
 
 // readRestart sets the restart policy of a service with replicas. Without one in the file, a failed replica starts
@@ -29,12 +34,11 @@ func (s *service) readRestart() {
 	}
 	name, _, _ := strings.Cut(stated, ":")
 	policy := cluster.RestartOnFailure
-	mustRun := s.public != nil || s.awaited(types.ServiceConditionHealthy)
 	switch name {
 	case "always", "unless-stopped", "any":
 		policy = cluster.RestartAlways
 	case "no", "none":
-		if !mustRun && len(s.Ports)+len(s.Expose)+len(s.out.Ports) == 0 {
+		if !s.isServer() {
 			policy = cluster.RestartNever
 		} else {
 			s.note(key, "", "the service accepts connections, so paas starts it again if it crashes")
@@ -43,10 +47,10 @@ func (s *service) readRestart() {
 	default:
 		s.refuse(key, `use "no", on-failure, always or unless-stopped`, "%.40q is not a restart policy", stated)
 	}
-	if mustRun {
+	if s.isServer() {
 		policy = cluster.RestartAlways
 	}
-	if s.public == nil {
+	if s.public == nil && !s.Deployed.NoRevisions {
 		s.process.Container.Restart = policy
 	}
 }

@@ -77,6 +77,7 @@ func TestUnsetVariablesAndHostPathsWithTheirFlags(t *testing.T) {
 		"command: run $ARGS now\nuser: me$U":     {"command:[run,now]", "user:me,", "has a value: ARGS, U"},
 		"command: run $KEPT_TOKEN":               {"${paas.KEPT_TOKEN}", "KEPT_TOKEN:{kind:unset}"},
 		"user: ${U:?ask your admin}":             {"refused", "U is not set: ask your admin", "!--allow-unset"},
+		"user: $U\nimgae: x":                     {"refused", "imgae is an unknown key", "are empty: U"},
 		"env_file: a.env":                        {"P:ab${paas.line_1_of_a_env}", "optional:true", "!hunter2"},
 		"env_file: b.env":                        {"refused", "cp 'b.env.sample' 'b.env'"},
 		"volumes: ['/srv/x/:/a', '~/x:/b']":      {"{volume:srv-x,path:/a},{volume:home-x,path:/b}"},

@@ -26,6 +26,7 @@ import (
 //	up                      deploys the project again
 //	write FILE TEXT         replaces a file
 //	flags FLAG…             are added to paas apply; first line only
+//	fails TEXT              is what paas apply fails with, before its boot limit; first line only
 //	refused TEXT            is what paas plan refuses the project with; first line only
 
 // idleImage serves /www on port 80 until it is stopped.
@@ -100,9 +101,13 @@ func (c *composeCase) play() {
 		return
 	}
 	err := c.up()
+	if text, fails := strings.CutPrefix(c.steps[0], "fails "); fails && c.compose == "" {
+		contains(c.t, "the failure", fmt.Sprint(err), text)
+		return
+	}
 	for i := 0; i < len(c.steps) && err == nil; i++ {
 		switch verb, rest, _ := strings.Cut(c.steps[i], " "); verb {
-		case "refused":
+		case "refused", "fails":
 		case "up":
 			err = c.up()
 		case "restart":

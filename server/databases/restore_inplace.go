@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -277,6 +278,7 @@ func usersAreHealthy(st *cluster.State, name cluster.AppName, volume cluster.Vol
 			continue
 		}
 		switch x := st.Member(app.Name, a.Process); {
+		case x == nil && slices.ContainsFunc(slices.Collect(st.ReplicasOf(app.Name)), (*cluster.Allocation).Finished):
 		case x == nil:
 			return false, nil
 		case x.Observed.State == cluster.AllocationHealthy:

@@ -102,7 +102,7 @@ func (w *settling) settled(st *cluster.State, app *cluster.App) (done bool, agai
 	}
 	spare, lost := spares(st, app.Name), map[cluster.ProcessType]bool{}
 	for a := range st.ReplicasOf(app.Name) {
-		if !w.counts(a.Type) || spare[a.ID] || fleet.StopUnconfirmed(st, a) {
+		if !w.counts(a.Type) || spare[a.ID] || fleet.StopUnconfirmed(st, a) || a.Finished() && app.Stops(a.Type) {
 			continue
 		}
 		if a.Desired == cluster.DesiredStop && (!a.Live() || a.Observed.StartedAt.IsZero()) {

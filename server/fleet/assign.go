@@ -265,7 +265,8 @@ func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot 
 
 // addFiles gives an assignment the decrypted files of its release.
 func (a *Assigner) addFiles(one *mesh.Assignment, rel *cluster.Release) error {
-	if rel.Declaration != nil {
+	// Earlier projects may rely on the image's files in a mounted directory.
+	if app := a.state.LookupApp(rel.App); rel.Declaration != nil && app != nil && app.Project != nil && app.Project.Revision > 0 {
 		one.CopiedDirs = rel.Declaration.CopiedDirs
 	}
 	if one.Files = a.files[rel]; one.Files != nil || len(rel.Files) == 0 {

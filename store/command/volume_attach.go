@@ -204,6 +204,12 @@ func (c AttachVolume) colocate(d *cluster.Draft) error {
 func renew(d *cluster.Draft, app cluster.App, t cluster.ProcessType) {
 	app.Generation = cluster.CloneConfig(app.Generation)
 	app.Generation[t]++
+	for found := range d.State().ReplicasOf(app.Name) {
+		if a := *found; a.Type == t && a.Finished() && a.Generation+1 == app.Generation[t] {
+			a.Generation++ // a seed must not run again on restored data
+			d.PutAllocation(a)
+		}
+	}
 	d.PutApp(app)
 }
 

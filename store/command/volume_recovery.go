@@ -73,7 +73,7 @@ func checkNoOtherWriter(s *cluster.State, v *cluster.Volume, to *cluster.Node) e
 func dropHolders(d *cluster.Draft, v *cluster.Volume) {
 	for _, app := range append([]cluster.AppName{v.App}, v.Guests...) {
 		for a := range d.State().AllocationsOf(app) {
-			if a.Holds(v.ID) {
+			if a.Holds(v.ID) && !a.Finished() {
 				d.RemoveAllocation(a)
 			}
 		}
