@@ -75,12 +75,13 @@ const (
 
 // bodies are requests that would work; attacks change one field of one.
 var bodies = map[string]string{
-	"create-app":      `{"name":"extra","deploy_branch":"main"}`,
-	"update-app":      `{"deploy_branch":"trunk","folder":"apps/extra","build":{` + sampleBuild + `}}`,
-	"rename-app":      `{"name":"renamed"}`,
-	"scale":           `{"changes":[{"type":"web","quantity":2,"relative":false}]}`,
-	"set-autoscale":   `{"min":1,"max":3,"idle_ns":600000000000,"schedule":["0 8 * * 1-5=1"],"query":"sum(jobs)","target":5,"cpu":70,"memory":80,"host_cpu":85,"rps":50,"in_flight":20,"p95_ns":250000000,"down_window_ns":300000000000}`,
-	"change-traffic":  `{"user":"staging","password":"correct horse","allow":["192.0.2.0/24"],"deny":["192.0.2.7"],"rate":"20/s","sticky":false,"cache":true,"cache_all":false}`,
+	"create-app":    `{"name":"extra","deploy_branch":"main"}`,
+	"update-app":    `{"deploy_branch":"trunk","folder":"apps/extra","build":{` + sampleBuild + `}}`,
+	"rename-app":    `{"name":"renamed"}`,
+	"scale":         `{"changes":[{"type":"web","quantity":2,"relative":false}]}`,
+	"set-autoscale": `{"min":1,"max":3,"idle_ns":600000000000,"schedule":["0 8 * * 1-5=1"],"query":"sum(jobs)","target":5,"cpu":70,"memory":80,"host_cpu":85,"rps":50,"in_flight":20,"p95_ns":250000000,"down_window_ns":300000000000}`,
+	"change-traffic": `{"user":"staging","password":"correct horse","allow":["192.0.2.0/24"],"deny":["192.0.2.7"],"rate":"20/s","sticky":false,"cache":true,"cache_all":false,` +
+		`"timeout":"5m","idle_timeout":"10m","max_body":"10M","max_connections":"500","headers":["A: b"],"set_headers":["C: d"]}`,
 	"set-maintenance": `{"on":false,"page":"<h1>Back soon</h1>"}`,
 	"restart":         `{"types":["web"]}`,
 	"stop":            `{"types":["web"],"start":true}`,

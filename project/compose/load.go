@@ -296,7 +296,9 @@ func (l *loader) explain(err error) (*Result, error) {
 			l.Refusals = append(l.Refusals, n)
 		}
 	}
-	if len(l.Refusals) > 0 {
+	if names := l.optionalNames(); l.AllowUnset && len(names) > 0 { // the error may have another cause, so it is shown
+		text += fmt.Sprintf("; these variables are empty: %.300s", strings.Join(names, ", "))
+	} else if len(l.Refusals) > 0 {
 		return &l.Result, nil
 	}
 	for _, value := range l.secrets {

@@ -128,7 +128,7 @@ func (p *pass) compare(s *service) (*update, error) {
 	maps.Copy(next.Config, u.SetConfig)
 	maps.DeleteFunc(next.Config, func(key string, _ cluster.Secret) bool { return slices.Contains(u.UnsetConfig, key) })
 	changes := releaseplan.Compare(&was, next, mounts)
-	if p.defersRestartPolicy(s, changes) && (!u.newImage || u.IfNewer) {
+	if p.defersRestartPolicy(s, changes) && !u.newImage {
 		changes = nil
 	}
 	s.recordAll(changes)
