@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -12,11 +11,7 @@ import (
 
 // On a server with 512 MiB, 45 replicas with 1,000 series each exceed the share of the metrics store that replicas get.
 func TestFaultMetricsStoreFull(t *testing.T) {
-	h := placeHost(t)
-	t.Cleanup(h.purge)
-	h.write(h.home, "meminfo", "MemTotal: 524288 kB\nMemAvailable: 400000 kB\nSwapTotal: 0 kB\n")
-	h.on = []string{"unshare", "--mount", "sh", "-c", `mount --bind "$0" /proc/meminfo && exec "$@"`,
-		filepath.Join(h.home, "meminfo")}
+	h := placeSmallHost(t)
 	h.start()
 
 	dir := h.repo("static")

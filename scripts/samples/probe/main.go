@@ -143,11 +143,12 @@ func slow(w http.ResponseWriter, r *http.Request) {
 
 func sse(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
+	pause, _ := time.ParseDuration(r.FormValue("pause"))
 	for i := 0; ; i++ {
 		fmt.Fprintf(w, "data: %d\n\n", i)
 		w.(http.Flusher).Flush()
 		select {
-		case <-time.After(100 * time.Millisecond):
+		case <-time.After(max(pause, 100*time.Millisecond)):
 		case <-r.Context().Done():
 			return
 		}
