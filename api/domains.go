@@ -20,6 +20,8 @@ type DomainService interface {
 	Domains(ctx context.Context, app cluster.AppName) ([]DomainInfo, error)
 	AddDomain(ctx context.Context, app cluster.AppName, in AddDomain) (*DomainInfo, error)
 	RemoveDomain(ctx context.Context, app cluster.AppName, host cluster.Hostname) error
+	// RemoveDomainPath removes one path of a host name. RemoveDomain leaves them all.
+	RemoveDomainPath(ctx context.Context, app cluster.AppName, host cluster.Hostname, path string) error
 }
 
 // AddDomain names the host to route.
@@ -29,6 +31,10 @@ type AddDomain struct {
 	Redirect cluster.Hostname `json:"redirect,omitempty" doc:"Another domain of the app to redirect to, keeping the path and query"`
 	// Port changes in place if the app has the domain already.
 	Port int `json:"port,omitempty" doc:"The port of the web process that gets the requests; by default its own"`
+	// If the app has Path already, all other fields change in place.
+	Path        string `json:"path,omitempty" doc:"Route only this path and those below it, such as /api"`
+	Strip       bool   `json:"strip,omitempty" doc:"Remove the path from requests, and send it in X-Forwarded-Prefix"`
+	RedirectURL string `json:"redirect_url,omitempty" doc:"A URL to redirect the path to; the rest of the path and the query are appended"`
 }
 
 // DomainInfo is a routed host name.
@@ -36,6 +42,8 @@ type DomainInfo struct {
 	cluster.Domain
 	Default bool   `json:"default,omitempty"` // NAME.DOMAIN: cannot be removed
 	TLS     string `json:"tls"`               // "internal", "acme" or "uploaded"
+	// Warning says how a path differs from the rest of its host name, if that may surprise.
+	Warning string `json:"warning,omitempty"`
 	// DNS says where the name leads; "" for names that public DNS does not hold.
 	DNS DNSVerdict `json:"dns,omitempty"`
 	// Address is the one that leads elsewhere, or that does not answer the servers.
@@ -128,6 +136,7 @@ func addDomainRoutes(t *rest.Table, s DomainService) {
 	rest.Handle(t, listDomainsRoute, s.Domains)
 	rest.Handle(t, addDomainRoute, s.AddDomain)
 	rest.Perform(t, removeDomainRoute, s.RemoveDomain)
+	rest.Perform(t, removeDomainPathRoute, s.RemoveDomainPath)
 }
 
 func (c *Client) Domains(ctx context.Context, app cluster.AppName) ([]DomainInfo, error) {
@@ -158,7 +167,7 @@ func ParseHost(text string) (cluster.Hostname, error) {
 		if u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "" || u.User != nil ||
 			u.Port() != "" && u.Port() != "443" && u.Port() != "80" {
 			return "", cluster.Invalid("host", "%s is a URL, not a domain", format.OneLine(u.Redacted())).
-				Because("a domain covers all paths, on ports 80 and 443").
+				Because("only a host name is allowed here, for ports 80 and 443").
 				WithHint("to use the whole domain: " + format.OneLine(u.Hostname()))
 		}
 		name = u.Hostname()

@@ -95,8 +95,8 @@ type DomainQuery struct {
 func (q DomainQuery) Filter() func(*DomainInfo) (paging.Key, bool) {
 	matches := q.Matcher()
 	return func(d *DomainInfo) (paging.Key, bool) {
-		return paging.Key{Text: string(d.Host), ID: string(d.App)}, (q.App == "" || q.App == d.App) &&
-			(q.Kind == "" || (q.Kind == "default") == d.Default) && (q.Search == "" || matches(string(d.Host), string(d.App)))
+		return paging.Key{Text: d.HostPath(), ID: string(d.App)}, (q.App == "" || q.App == d.App) &&
+			(q.Kind == "" || (q.Kind == "default") == d.Default) && (q.Search == "" || matches(d.HostPath(), string(d.App)))
 	}
 }
 

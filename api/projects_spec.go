@@ -57,6 +57,7 @@ type ProjectService struct {
 	Setup string `json:"setup,omitempty"`
 	// A domain without a host stands for the default host name of its port.
 	Domains []AddDomain          `json:"domains,omitempty"`
+	Paths   []ServicePath        `json:"paths,omitempty"`
 	Ports   []cluster.PublicPort `json:"ports,omitempty"`
 }
 

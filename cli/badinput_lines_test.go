@@ -231,9 +231,9 @@ var grammars = map[string]func(string) error{
 	"volumes create argument 0":     func(v string) error { return cluster.VolumeName(v).Validate() },
 	"volumes attach argument 1":     cluster.ValidateMountPath,
 	"volumes attach --process":      func(v string) error { return cluster.ProcessType(v).Validate() },
-	"domains add argument 0":        isHost,
+	"domains add argument 0":        isDomain,
 	"domains add --port":            func(v string) error { _, err := strconv.ParseUint(v, 0, 16); return err },
-	"domains remove argument 0":     isHost,
+	"domains remove argument 0":     isDomain,
 	"users invite argument 0":       func(v string) error { return cluster.UserName(v).Validate() },
 	"users invite --full-name":      func(v string) error { return cluster.ValidateLine("name", v) },
 	"access add argument 0":         func(v string) error { return cluster.UserName(v).Validate() },
@@ -287,6 +287,14 @@ func isShare(v string) error {
 		return errNo
 	}
 	return nil
+}
+
+func isDomain(v string) error {
+	d, err := api.ParseDomain(v)
+	if err != nil {
+		return err
+	}
+	return d.Host.Validate()
 }
 
 func isHost(v string) error {

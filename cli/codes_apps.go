@@ -52,6 +52,8 @@ var appCodes = []codeHelp{
 	{"domain hostname", "The domain is invalid or does not belong to the app.", "List the app's domains: `paas domains -a APP`"},
 	{"domain_taken", "The domain belongs to another app.",
 		"Find that app with `paas domains`, and remove the domain from it first: `paas domains remove DOMAIN -a APP`"},
+	{"domain_path", "The path of the domain is invalid, or the domain cannot have paths.",
+		"Use a form such as shop.example.com/api. See the rules: `paas help domains add`"},
 	{"domain_in_use", "The domain is still in use.",
 		"The error message names the dependency. List the domains: `paas domains -a APP`"},
 	{"domain_default domain_reserved",

@@ -219,7 +219,7 @@ func namesInApp(ctx context.Context, in *command.Invocation, kind string) (out [
 	case "host":
 		list, _ := in.Client.Domains(ctx, in.App)
 		for _, d := range list {
-			out = append(out, string(d.Host))
+			out = append(out, d.HostPath())
 		}
 	case "release":
 		list, _ := in.Client.Releases(ctx, in.App, 0)

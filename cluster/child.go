@@ -111,8 +111,7 @@ func (s *State) ReviewApp(parent AppName, id ReviewID) *App {
 func (s *State) NameUnused(name AppName) bool {
 	_, app := radix.Get(s.apps, name)
 	domain := slices.ContainsFunc(s.settings.Hosts(name), func(host Hostname) bool {
-		_, custom := radix.Get(s.domains, host)
-		return custom || slices.Contains(s.settings.OwnHosts(), host)
+		return s.AnyDomainOn(host) != nil || slices.Contains(s.settings.OwnHosts(), host)
 	})
 	if app || domain || s.CurrentName(name) != name || len(slices.Collect(s.VolumesOf(name))) > 0 {
 		return false

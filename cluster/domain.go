@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Domain routes one host name to an app, in addition to NAME.DOMAIN.
+// Domain routes one host name, or one path of it, to an app, in addition to NAME.DOMAIN.
 type Domain struct {
 	Host      Hostname  `json:"host"`
 	App       AppName   `json:"app"`
@@ -15,7 +15,19 @@ type Domain struct {
 	Redirect Hostname `json:"redirect,omitempty"`
 	// Port is the port of the web process that gets the requests; 0 means Process.Port.
 	Port int `json:"port,omitempty"`
+	// Path limits the domain to the requests at or below a prefix such as "/api". The longest prefix of a host wins.
+	Path string `json:"path,omitempty"`
+	// Strip removes Path from requests.
+	Strip bool `json:"strip,omitempty"`
+	// RedirectURL redirects the requests for Path. The rest of their path and their query are appended to it.
+	RedirectURL string `json:"redirect_url,omitempty"`
 }
+
+// HostPath identifies d, as in "shop.example.com" or "shop.example.com/api".
+func (d Domain) HostPath() string { return string(d.Host) + d.Path }
+
+// RedirectTarget returns Redirect or RedirectURL, or "" if the app gets the requests.
+func (d Domain) RedirectTarget() string { return string(d.Redirect) + d.RedirectURL }
 
 // Private reports whether no public certificate authority would sign h:
 // localhost, single labels, and the reserved or private suffixes of RFC 6761,

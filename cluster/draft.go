@@ -58,7 +58,7 @@ func (d *Draft) RemoveApp(name AppName) {
 		d.RemoveAllocation(a)
 	}
 	for x := range s.DomainsOf(name) {
-		d.RemoveDomain(x.Host)
+		d.RemoveDomain(x.HostPath())
 	}
 	for x := range s.Drains() {
 		if x.App == name {
@@ -170,16 +170,16 @@ func (d *Draft) RemoveNode(id NodeID) {
 
 // PutDomain stores x.
 func (d *Draft) PutDomain(x Domain) {
-	d.RemoveDomain(x.Host) // it may belong to another app
-	radix.Set(&d.s.domains, x.Host, &x)
-	radix.Set(&d.s.domainsByApp, string(x.App)+"/"+string(x.Host), &x)
+	d.RemoveDomain(x.HostPath()) // it may belong to another app
+	radix.Set(&d.s.domains, x.HostPath(), &x)
+	radix.Set(&d.s.domainsByApp, string(x.App)+"/"+x.HostPath(), &x)
 }
 
-// RemoveDomain drops the route of h.
-func (d *Draft) RemoveDomain(h Hostname) {
-	if old, ok := radix.Get(d.s.domains, h); ok {
-		radix.Delete(&d.s.domains, h)
-		radix.Delete(&d.s.domainsByApp, string(old.App)+"/"+string(h))
+// RemoveDomain removes the domain with the given Domain.HostPath.
+func (d *Draft) RemoveDomain(hostPath string) {
+	if old, ok := radix.Get(d.s.domains, hostPath); ok {
+		radix.Delete(&d.s.domains, hostPath)
+		radix.Delete(&d.s.domainsByApp, string(old.App)+"/"+hostPath)
 	}
 }
 

@@ -116,8 +116,9 @@ type ProjectMember struct {
 // Owned lists the settings of an app that a Compose file has made. They are removed when they leave the file, while
 // those that were made by command stay. All lists are sorted.
 type Owned struct {
-	Keys    []string   `json:"keys,omitempty"`
-	Domains []Hostname `json:"domains,omitempty"`
+	Keys []string `json:"keys,omitempty"`
+	// Domains are identified by Domain.HostPath.
+	Domains []string `json:"domains,omitempty"`
 	// Links are identified by Link.Host, which survives a rename.
 	Links []Hostname `json:"links,omitempty"`
 	Ports []int      `json:"ports,omitempty"`

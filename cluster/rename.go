@@ -204,6 +204,7 @@ func (d *Draft) renameHosts(from, to AppName) {
 		}
 		d.PutDomain(now)
 	}
+	d.MovePaths(from, s.settings.Host(to))
 	for x := range s.Drains() {
 		if x.App == from {
 			now := *x

@@ -130,6 +130,10 @@ type Route struct {
 	Upstreams []Upstream `json:"upstreams,omitempty"` // sorted by allocation; empty: no healthy replica
 	// Port is Domain.Port. The addresses of Upstreams have it already.
 	Port int `json:"port,omitempty"`
+	// Path, Strip and RedirectURL are those of the Domain. Routers below LevelRouting must not get them.
+	Path        string `json:"path,omitempty"`
+	Strip       bool   `json:"strip,omitempty"`
+	RedirectURL string `json:"redirect_url,omitempty"`
 	// Born is App.Born; 0 if an older server sent the route.
 	Born int64 `json:"born,omitempty"`
 	// Edition identifies the app's current release, whose responses may be cached while no replica runs; 0 means none.
@@ -231,7 +235,9 @@ func (t *RouteTable) Add(r *AppRoutes) {
 
 // Sort orders the routes by host, and the ports by number.
 func (t *RouteTable) Sort() {
-	slices.SortFunc(t.Routes, func(a, b Route) int { return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.App, b.App)) })
+	slices.SortFunc(t.Routes, func(a, b Route) int {
+		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Path, b.Path), cmp.Compare(a.App, b.App))
+	})
 	slices.SortFunc(t.Ports, func(a, b PortRoute) int { return cmp.Or(a.Public-b.Public, cmp.Compare(a.App, b.App)) })
 }
 
@@ -247,7 +253,7 @@ type AppRoutes struct {
 //
 // The result depends on the settings, the certificates, the app with its releases, allocations and domains, the apps
 // that it is a child of with their releases, and the nodes of its allocations. For "", it depends on all domains and
-// the servers instead.
+// the servers instead. DerivedPaths adds the apps that share a default domain with it, and their review apps.
 func (s *State) RoutesOf(app AppName, uploaded Coverage) *AppRoutes {
 	r := &AppRoutes{App: app}
 	if app == "" {
@@ -258,22 +264,26 @@ func (s *State) RoutesOf(app AppName, uploaded Coverage) *AppRoutes {
 		return nil
 	}
 	shared := s.sharedRoute(app)
-	add := func(h, redirect Hostname, port int) {
+	add := func(d Domain) {
 		rt := shared
-		rt.Host, rt.Redirect, rt.Port, rt.Upstreams = h, redirect, port, atPort(shared.Upstreams, port)
-		rt.Internal = h.Private() || h.Wildcard()
+		rt.Host, rt.Redirect, rt.Port, rt.Upstreams = d.Host, d.Redirect, d.Port, atPort(shared.Upstreams, d.Port)
+		rt.Path, rt.Strip, rt.RedirectURL = d.Path, d.Strip, d.RedirectURL
+		rt.Internal = d.Host.Private() || d.Host.Wildcard()
 		s.cover(&rt, uploaded)
 		r.Routes = append(r.Routes, rt)
 	}
 	if a != nil && !a.Destroying && a.Service == nil {
 		for _, host := range s.settings.Hosts(app) {
-			if d, found := radix.Get(s.domains, host); !found || d.App != app { // it may predate the base domain
-				add(host, "", 0)
+			if d, found := radix.Get(s.domains, string(host)); !found || d.App != app { // it may predate the base domain
+				add(Domain{Host: host})
 			}
 		}
 	}
 	for d := range s.DomainsOf(app) {
-		add(d.Host, d.Redirect, d.Port)
+		add(*d)
+	}
+	for _, d := range s.DerivedPaths(a) {
+		add(d)
 	}
 	if len(r.Routes) > 0 && shared.Maintenance {
 		r.Page = a.Maintenance.Page

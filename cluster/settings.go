@@ -111,7 +111,7 @@ func (s *State) ownRoutes(uploaded Coverage) (all []Route) {
 		})
 	}
 	for _, host := range s.settings.OwnHosts() {
-		if _, taken := radix.Get(s.domains, host); !taken && host != "" && servers != nil {
+		if _, taken := radix.Get(s.domains, string(host)); !taken && host != "" && servers != nil {
 			rt := Route{Host: host, Internal: host.Private(), Upstreams: servers}
 			s.cover(&rt, uploaded)
 			all = append(all, rt)

@@ -25,7 +25,7 @@ type State struct {
 	allocOwner   radix.Tree[AllocationID, string] // ID → key in allocations
 	buildOwner   radix.Tree[BuildID, string]
 	deployOwner  radix.Tree[DeploymentID, string]
-	domains      radix.Tree[Hostname, Domain]
+	domains      radix.Tree[string, Domain] // by Domain.HostPath
 	volumes      radix.Tree[string, Volume] // app "/" ID; destroyed ones until their node is rid of them
 	events       radix.Tree[string, Event]  // zero-padded index "/" n
 	files        radix.Tree[string, File]
@@ -38,7 +38,7 @@ type State struct {
 	allocationsByNode radix.Tree[string, Allocation] // node "/" key in allocations
 	runs              radix.Tree[string, Allocation] // those with a Run, as in allocations
 	activeDeployments radix.Tree[string, Deployment] // those that have not ended, as in deployments
-	domainsByApp      radix.Tree[string, Domain]     // app "/" host
+	domainsByApp      radix.Tree[string, Domain]     // app "/" Domain.HostPath
 	servers           radix.Tree[NodeID, Node]
 	destroyedVolumes  radix.Tree[string, Volume] // as in volumes
 	guestVolumes      radix.Tree[string, Volume] // those with guests, as in volumes
@@ -195,18 +195,18 @@ func (s *State) NodeCount() int { return radix.Len(s.nodes) }
 // Servers yields the nodes that are servers, by ID.
 func (s *State) Servers() iter.Seq[*Node] { return radix.Values(s.servers) }
 
-// Domain returns a domain, or an Error of KindNotFound.
+// Domain returns the domain of a whole host name, or an Error of KindNotFound.
 func (s *State) Domain(host Hostname) (*Domain, error) {
-	if d, ok := radix.Get(s.domains, host); ok {
+	if d, ok := radix.Get(s.domains, string(host)); ok && d.Path == "" {
 		return d, nil
 	}
 	return nil, NotFound("domain", "no domain %s", Quote(string(host))).WithHint("list them with: paas domains")
 }
 
-// Domains yields all domains by host name.
+// Domains yields all domains by host name and path.
 func (s *State) Domains() iter.Seq[*Domain] { return radix.Values(s.domains) }
 
-// DomainsOf yields an app's domains by host name.
+// DomainsOf yields an app's domains by host name and path.
 func (s *State) DomainsOf(app AppName) iter.Seq[*Domain] {
 	return radix.Prefix(s.domainsByApp, string(app)+"/")
 }

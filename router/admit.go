@@ -25,13 +25,14 @@ func (r *Router) admit(ex *exchange, method, sni string) (failure, bool) {
 		return failMisdirected, false
 	}
 	t := r.table.Load()
-	rt := t.route(ex.host)
+	rt, unmatched := t.match(ex.host, ex)
 	if rt == nil {
-		return failNoHost, false
+		return *unmatched, false
 	}
+	ex.route = rt
 	// CDNs forward the client's X-Forwarded-Host. Apps build links from it, so it must be one of the app's own hosts.
 	if public, _, _ := parseHost(ex.public); public != ex.host {
-		if other := t.route(public); other == nil || other.App != rt.App {
+		if other, _ := t.match(public, ex); other == nil || other.App != rt.App {
 			ex.public = ex.authority
 		}
 	}
@@ -39,6 +40,10 @@ func (r *Router) admit(ex *exchange, method, sni string) (failure, bool) {
 	if rt.Redirect != "" { // the app's rules apply at the redirect target
 		ex.closed = true
 		return failure{status: http.StatusPermanentRedirect, to: r.address(string(rt.Redirect))}, false
+	}
+	if to := rt.pathRedirect(ex, method); to != "" {
+		ex.closed = true
+		return failure{status: http.StatusPermanentRedirect, to: to, complete: true}, false
 	}
 	if rt.rules != nil {
 		if f, ok := rt.applyRules(ex); !ok {

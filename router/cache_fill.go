@@ -50,7 +50,7 @@ func (v *cacheLookup) fill(a reply, e *cache.Entry) *cacheFill {
 	}
 	h := a.Head()
 	f := &cacheFill{r: v.r, lookup: v, scope: v.scope, entry: e, from: a, room: h.Length}
-	f.scope.Edition = v.r.table.Load().route(v.ex.host).editionOf(v.ex.up)
+	f.scope.Edition = v.r.table.Load().routeOf(v.ex).editionOf(v.ex.up)
 	if h.Chunked || h.Length < 0 {
 		f.room = initialFillSize
 	}

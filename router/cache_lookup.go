@@ -149,7 +149,7 @@ func (v *cacheLookup) renew(a reply, old *cache.Entry, now time.Time) reply {
 	a.Done(v.q.progress.stopWaiting())
 	if !ok {
 		v.r.cache.store.Forget(v.scope, v.key)
-	} else if edition := v.r.table.Load().route(v.ex.host).editionOf(v.ex.up); edition == v.scope.Edition && v.current(edition) {
+	} else if edition := v.r.table.Load().routeOf(v.ex).editionOf(v.ex.up); edition == v.scope.Edition && v.current(edition) {
 		v.r.cache.store.Put(v.scope, string(v.key), e)
 	}
 	v.flight.end()
@@ -187,7 +187,7 @@ func (v *cacheLookup) refresh(old *cache.Entry) {
 		return
 	}
 	ex := &exchange{origin: v.ex.origin, start: time.Now(), host: v.ex.host, authority: v.ex.authority, load: v.ex.app,
-		app: &appLoad{}, policy: v.ex.policy}
+		app: &appLoad{}, route: v.ex.route, policy: v.ex.policy}
 	ex.id = newRequestID()
 	alone := v.r.startBackground()
 	alone.progress.admitted(ex)

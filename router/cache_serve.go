@@ -99,7 +99,7 @@ func safe(method []byte) bool {
 
 // newLookup prepares a cache lookup. It returns nil if the app's responses are not cached.
 func (r *Router) newLookup(ex *exchange, q *request) *cacheLookup {
-	rt := r.table.Load().route(ex.host)
+	rt := r.table.Load().routeOf(ex)
 	if rt == nil {
 		return nil
 	}
@@ -120,7 +120,7 @@ func (ex *exchange) appendCacheKey(out, head []byte) []byte {
 	if ex.public != ex.authority {
 		out = append(append(out, '|'), ex.authority...)
 	}
-	return append(out, targetOf(head)...)
+	return append(ex.route.appendPathKey(out), targetOf(head)...)
 }
 
 // targetOf returns the target in a request line.
@@ -140,7 +140,7 @@ func targetOf(head []byte) []byte {
 
 // invalidate evicts the target of an unsafe request that succeeded (RFC 9111, 4.4).
 func (r *Router) invalidate(ex *exchange, q *request) {
-	rt := r.table.Load().route(ex.host)
+	rt := r.table.Load().routeOf(ex)
 	if rt == nil {
 		return
 	}

@@ -15,15 +15,16 @@ import (
 
 // failure is an answer that the router itself gives. Its code is stable.
 type failure struct {
-	status int
-	code   string
-	title  string
-	text   string // for whoever sees it
-	advice string // for whoever owns the app; "" if it is not theirs to mend
-	run    string // the command that advice ends with
-	to     string // the address, without a path, at which the client finds what it asks for; then nothing failed
-	own    string // a page of the app's own that people see instead, in HTML
-	retry  string // seconds after which the client may ask again; "" says nothing of it
+	status   int
+	code     string
+	title    string
+	text     string // for whoever sees it
+	advice   string // for whoever owns the app; "" if it is not theirs to mend
+	run      string // the command that advice ends with
+	to       string // the address, without a path, at which the client finds what it asks for; then nothing failed
+	complete bool   // to already has its path and query
+	own      string // a page of the app's own that people see instead, in HTML
+	retry    string // seconds after which the client may ask again; "" says nothing of it
 }
 
 var (

@@ -21,6 +21,7 @@ const lingerTime = 500 * time.Millisecond
 // exchange is one request and its answer.
 type exchange struct {
 	origin
+	route         *route        // that admitted it
 	fields        access.Header // that the client sent
 	sticks        bool          // the app wants clients to stay with a replica
 	noIndex       bool          // responses get X-Robots-Tag
@@ -127,6 +128,9 @@ func hasContent(method []byte) bool {
 
 // stamp writes what differs from one request to the next.
 func (ex *exchange) stamp(out []byte) []byte {
+	if ex.route.Strip {
+		out = append(append(append(out, "X-Forwarded-Prefix: "...), ex.route.Path...), "\r\n"...)
+	}
 	out = append(append(out, "X-Request-Id: "...), ex.id...)
 	out = strconv.AppendInt(append(out, "\r\nX-Request-Start: "...), ex.start.UnixMilli(), 10) // Heroku's unit
 	return append(out, "\r\n"...)

@@ -132,7 +132,7 @@ func TestSlowCallsAreNoSilence(t *testing.T) {
 		_, err := c.UnaryCall(t.Context(), &testpb.SimpleRequest{Payload: words("slow")})
 		ended <- err
 	}()
-	u, err := r.choose("a.localhost", nil, (*route).any)
+	u, err := r.choose(r.exchangeFor("a.localhost"), nil, (*route).any)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -116,7 +116,7 @@ func (s *http1Conn) finish() {
 // compose appends the head for the replica, without the final empty line.
 func (s *http1Conn) compose(out []byte) []byte {
 	h, ex := &s.head, &s.ex
-	out = append(append(append(append(out, h.Method...), ' '), h.Target...), " HTTP/1.1\r\nHost: "...)
+	out = append(appendTarget(append(append(out, h.Method...), ' '), ex.route, h.Target), " HTTP/1.1\r\nHost: "...)
 	out = append(append(out, ex.authority...), "\r\n"...)
 	out = h.AppendRequest(out)
 	if s.peer.trusted {

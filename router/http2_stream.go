@@ -249,7 +249,7 @@ func (st *stream) admit() (failure, bool) {
 // compose appends the head for the replica.
 func (st *stream) compose(out []byte, bare bool) []byte {
 	ex := &st.ex
-	out = append(append(append(append(out, st.method...), ' '), st.path...), " HTTP/1.1\r\nHost: "...)
+	out = append(appendTarget(append(append(out, st.method...), ' '), ex.route, st.path), " HTTP/1.1\r\nHost: "...)
 	out = append(append(append(out, ex.authority...), "\r\n"...), st.out...)
 	if st.conn.peer.trusted {
 		out = ex.origin.append(out)

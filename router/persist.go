@@ -23,18 +23,26 @@ const (
 	proxiesFile = "proxies.json"
 )
 
+// savedTable is the content of the table file.
+type savedTable struct {
+	cluster.RouteTable
+	// WithPaths has the routes of host names with paths. An earlier version would misroute them after a downgrade.
+	WithPaths []cluster.Route `json:"routes_with_paths,omitempty"`
+}
+
 // decodeTable reads a table file. What it accepts, the router can install.
 func decodeTable(b []byte) (*cluster.RouteTable, error) {
-	var t cluster.RouteTable
+	var t savedTable
 	if err := json.Unmarshal(b, &t); err != nil {
 		return nil, fmt.Errorf("decode route table: %w", err)
 	}
+	t.Routes = append(t.Routes, t.WithPaths...)
 	for _, rt := range t.Routes {
 		if !validName(strings.TrimPrefix(string(rt.Host), "*.")) {
 			return nil, fmt.Errorf("decode route table: host %q is not valid", rt.Host)
 		}
 	}
-	return &t, nil
+	return &t.RouteTable, nil
 }
 
 // loadTable installs the table file's table. A file that cannot be read costs
@@ -108,7 +116,9 @@ func (r *Router) keep(ctx context.Context) error {
 
 // save writes the files whose content differs from their checksum in saved, and returns their size.
 func (r *Router) save(saved map[string][sha256.Size]byte) (size int, err error) {
-	for name, value := range map[string]any{tableFile: r.Table(), acmeFile: r.ACME(), proxiesFile: r.proxies.Load().cluster} {
+	rest, withPaths := r.table.Load().source.SplitPaths()
+	table := savedTable{*rest.Table(), withPaths}
+	for name, value := range map[string]any{tableFile: table, acmeFile: r.ACME(), proxiesFile: r.proxies.Load().cluster} {
 		b, err := json.Marshal(value)
 		sum := sha256.Sum256(b)
 		if err == nil && sum != saved[name] {

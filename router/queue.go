@@ -21,12 +21,12 @@ func (r *Router) chooseNow(ex *exchange, skip []*upstream.Replica) (*upstream.Re
 		return u, nil
 	}
 	if len(skip) > 0 {
-		return r.choose(ex.host, skip, (*route).any)
+		return r.choose(ex, skip, (*route).any)
 	}
 	if ex.load.queue.length.Load() > 0 {
 		return nil, errFull // others came first
 	}
-	return r.choose(ex.host, nil, (*route).free)
+	return r.choose(ex, nil, (*route).free)
 }
 
 // mustQueue reports whether err is a temporary condition for which a request waits.
@@ -50,7 +50,7 @@ func (r *Router) queue(ctx context.Context, ex *exchange) (*upstream.Replica, er
 		var again <-chan time.Time
 		if l.first(p) {
 			t := r.table.Load() // before choosing, so that a newer table closes replaced
-			u, err := r.choose(ex.host, nil, (*route).free)
+			u, err := r.choose(ex, nil, (*route).free)
 			if !mustQueue(err) {
 				return u, err
 			}
@@ -64,7 +64,7 @@ func (r *Router) queue(ctx context.Context, ex *exchange) (*upstream.Replica, er
 		case <-replaced:
 		case <-again:
 		case <-limit.C:
-			u, err := r.choose(ex.host, nil, (*route).any)
+			u, err := r.choose(ex, nil, (*route).any)
 			left := r.limits.Wake - time.Since(joined)
 			if err != errAsleep || left <= 0 {
 				return u, err

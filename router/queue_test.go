@@ -89,7 +89,7 @@ func (s *site) load() *appLoad { return s.r.table.Load().route("a.localhost").lo
 
 // visit sends one request, and returns how long its response took to begin.
 func (s *site) visit(ctx context.Context, n int) (time.Duration, error) {
-	ex := &exchange{start: time.Now(), host: "a.localhost", load: s.load()}
+	ex := &exchange{start: time.Now(), host: "a.localhost", load: s.load(), route: s.r.table.Load().route("a.localhost")}
 	ex.load.n.Add(1)
 	defer ex.finish(nil, nil)
 	p := &progressTimer{limits: &s.r.limits}
@@ -405,7 +405,7 @@ func TestRequestsAvoidOrAwaitANodeThatRestarts(t *testing.T) {
 			}
 			serve(true)
 			defer time.AfterFunc(5*time.Second, func() { serve(false) }).Stop()
-			ex := &exchange{start: time.Now(), host: "a.localhost", load: s.load()}
+			ex := &exchange{start: time.Now(), host: "a.localhost", load: s.load(), route: s.r.table.Load().route("a.localhost")}
 			u, err := s.r.find(ex, &progressTimer{limits: &s.r.limits}, nil)
 			if err != nil || u.Allocation != c.on || time.Since(ex.start) != c.wait {
 				t.Errorf("%s: got %+v, %v after %v", name, u, err, time.Since(ex.start))

@@ -2,6 +2,7 @@ package router
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
@@ -40,7 +41,7 @@ func (r *Router) holdSticky(ex *exchange, skip []*upstream.Replica) *upstream.Re
 	if ex.token == "" {
 		return nil
 	}
-	rt := r.table.Load().route(ex.host)
+	rt := r.table.Load().routeOf(ex)
 	if rt == nil {
 		return nil
 	}
@@ -71,7 +72,7 @@ func (ex *exchange) affinityCookie(h *wire.Head) string {
 	if b == ex.token {
 		return ""
 	}
-	cookie := stickyCookie + "=" + b + "; Path=/; HttpOnly; SameSite=Lax"
+	cookie := stickyCookie + "=" + b + "; Path=" + cmp.Or(ex.route.Path, "/") + "; HttpOnly; SameSite=Lax"
 	if ex.scheme == "https" {
 		cookie += "; Secure"
 	}

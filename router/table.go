@@ -24,10 +24,11 @@ type table struct {
 	replaced  chan struct{} // closed when a newer table is served
 }
 
-// route is one host of a table.
+// route is one host of a table, or one of its paths.
 type route struct {
 	cluster.Route
-	pool upstream.Pool
+	paths *pathRoutes // see newPathEntry
+	pool  upstream.Pool
 	// replicas are those that the route has listed in the router's upstream.Set.
 	replicas []*upstream.Replica
 	load     *appLoad // shared by all hosts of the app
@@ -65,7 +66,8 @@ func (t *table) routesOf(app cluster.AppName) []*route {
 	return nil
 }
 
-// route returns the route of a lower-case host name, or else that of its wildcard, or else nil.
+// route returns the entry of a lower-case host name, or else that of its wildcard, or else nil. For the route of a
+// request, use match or routeOf.
 func (t *table) route(host string) *route {
 	if rt := t.routes.Get(host); rt != nil || radix.Len(t.wildcards) == 0 {
 		return rt
@@ -123,10 +125,10 @@ func (rt *route) free(skip []*upstream.Replica, now time.Time) (*upstream.Replic
 	return u, nil
 }
 
-// choose holds the replica for host that pick returns. The caller releases it.
-func (r *Router) choose(host string, skip []*upstream.Replica, pick func(*route, []*upstream.Replica, time.Time) (*upstream.Replica, error)) (*upstream.Replica, error) {
+// choose holds the replica for ex that pick returns. The caller releases it.
+func (r *Router) choose(ex *exchange, skip []*upstream.Replica, pick func(*route, []*upstream.Replica, time.Time) (*upstream.Replica, error)) (*upstream.Replica, error) {
 	for {
-		rt := r.table.Load().route(host)
+		rt := r.table.Load().routeOf(ex)
 		if rt == nil {
 			return nil, errNoHost
 		}

@@ -104,7 +104,7 @@ func BenchmarkFind(b *testing.B) {
 		b.Run(fmt.Sprint(n, " hosts"), func(b *testing.B) {
 			r, table := withHosts(b, n)
 			for i := 0; b.Loop(); i += 7919 { // a prime: no host comes soon again
-				u, err := r.choose(string(table.Routes[i%len(table.Routes)].Host), nil, (*route).any)
+				u, err := r.choose(r.exchangeFor(string(table.Routes[i%len(table.Routes)].Host)), nil, (*route).any)
 				if err != nil {
 					b.Fatal(err)
 				}

@@ -35,7 +35,7 @@ func (r *Router) SetTable(t *cluster.RouteTable) {
 type tableUsage struct {
 	allocations map[cluster.AllocationID]int // number of routes
 	restarting  map[cluster.NodeID]int       // number of upstreams on other nodes with a planned restart
-	hosts       map[string][]*route          // more than one only if apps claim the same host name
+	hosts       map[string][]*route          // more than one with paths, or if apps claim the same host name
 	ports       map[cluster.AppName][]cluster.PortRoute
 	// unlisted are the apps that have left the table, but whose appLoad still has requests in flight.
 	unlisted map[cluster.AppName]bool
@@ -96,7 +96,7 @@ func (r *Router) replaceRoutesLocked(next, last *table, app *cluster.AppRoutes) 
 	for i := range app.Routes {
 		rt := r.newRouteLocked(&app.Routes[i], app.Page, now)
 		host := rt.key()
-		routes[i], rt.growing = rt, rt.grown(last.routes.Get(host), now)
+		routes[i], rt.growing = rt, rt.grown(last.routes.Get(host).at(rt.Path), now)
 		r.usage.hosts[host] = append(r.usage.hosts[host], rt)
 		r.usage.resolve(next, host)
 	}
@@ -110,7 +110,9 @@ func (rt *route) key() string { return strings.ToLower(string(rt.Host)) }
 // resolve updates the entry of a host in t. If several apps claim the host, the last one by name gets it.
 func (u *tableUsage) resolve(t *table, host string) {
 	var rt *route
-	if claims := u.hosts[host]; len(claims) > 0 {
+	if claims := u.hosts[host]; slices.ContainsFunc(claims, func(rt *route) bool { return rt.Path != "" }) {
+		rt = newPathEntry(claims)
+	} else if len(claims) > 0 {
 		rt = slices.MaxFunc(claims, func(a, b *route) int { return cmp.Compare(a.App, b.App) })
 	} else {
 		delete(u.hosts, host)

@@ -83,16 +83,16 @@ func TestWaitingEnds(t *testing.T) {
 func TestRequestsOutliveTheReplicaThatTheyTried(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, asleep(backend(t, "a-1", say("here")))))
-	tried, err := r.choose("a.localhost", nil, (*route).any)
+	tried, err := r.choose(r.exchangeFor("a.localhost"), nil, (*route).any)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer tried.Release()
-	if _, err := r.choose("a.localhost", []*upstream.Replica{tried}, (*route).any); !errors.Is(err, errNoReplica) {
+	if _, err := r.choose(r.exchangeFor("a.localhost"), []*upstream.Replica{tried}, (*route).any); !errors.Is(err, errNoReplica) {
 		t.Errorf("while it is listed: %v", err)
 	}
 	r.SetTable(tableOf(2, asleep()))
-	if _, err := r.choose("a.localhost", []*upstream.Replica{tried}, (*route).any); !errors.Is(err, errAsleep) {
+	if _, err := r.choose(r.exchangeFor("a.localhost"), []*upstream.Replica{tried}, (*route).any); !errors.Is(err, errAsleep) {
 		t.Errorf("once it is gone: %v", err)
 	}
 }

@@ -100,7 +100,7 @@ var bodies = map[string]string{
 	"start-device":      `{"name":"laptop"}`,
 	"get-device-token":  `{"secret":"hunter2"}`,
 	"allow-device":      `{}`,
-	"add-domain":        `{"host":"other.example.com","redirect":"blog.localhost","port":0}`,
+	"add-domain":        `{"host":"other.example.com","redirect":"blog.localhost","port":0,"path":"","strip":false,"redirect_url":""}`,
 	"open-port":         `{"target":22,"allow":["192.0.2.0/24"]}`,
 	"rollback":          sampleRetry,
 	"backup":            `{"passphrase":"correct horse","images":true}`,
@@ -251,7 +251,9 @@ func tamed(a *attack) string {
 		return "documented as none"
 	case (key == "open-port body.target" || key == "add-domain body.port") && a.value == "json 0":
 		return "documented as the default"
-	case key == "add-domain body.redirect" && (text == "" || a.value == `json ""`):
+	case key == "add-domain body.path" && isText && (cluster.Domain{Path: text}).ValidatePath() == nil:
+		return "it is a valid path, or none"
+	case (strings.HasPrefix(key, "add-domain body.redirect") || key == "add-domain body.path") && (text == "" || a.value == `json ""`):
 		return "the app itself answers"
 	case key == "set-maintenance body.on" && a.value == "json true", key == "set-maintenance body.page" && (text == "" || a.value == `json ""` || cluster.ValidatePage(text) == nil):
 		return "it is a truth value, the router's page, or HTML"
@@ -360,6 +362,8 @@ func (d *description) attacks(method, path, name string) []*attack {
 	switch name {
 	case "destroy-app":
 		base.query.Set("confirm", "blog")
+	case "remove-domain-path":
+		base.query.Set("path", "/api")
 	case "get-metrics":
 		base.query = url.Values{"query": {"up"}, "start": {"2026-01-02T15:04:05Z"}, "end": {"2026-01-02T15:04:06Z"}, "step": {"1"}}
 	case "revoke-token":

@@ -125,6 +125,7 @@ func (m *model) check() error {
 	before := m.facts
 	m.facts = map[string]string{}
 	errs := []error{m.observeApps(), m.observeVolumes(), m.observeBackups(), m.observeSettings(), m.checkReach()}
+	m.observePaths(before)
 	for _, key := range slices.Sorted(maps.Keys(before)) {
 		asked := slices.ContainsFunc(m.asked, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 		if before[key] != m.facts[key] && !asked {

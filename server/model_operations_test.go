@@ -31,6 +31,8 @@ func modelOperations() map[string]modelOperation {
 		"set a check":    {1, onApp((*model).setCheck)},
 		"set a job":      {1, onApp((*model).setJob)},
 		"remove a job":   {1, onApp((*model).removeJob)},
+		"add a path":     {1, onApp((*model).addPath)},
+		"remove a path":  {1, onApp((*model).removePath)},
 		"restart":        {1, onApp((*model).restartApp)},
 		"promote":        {1, onApp((*model).promote)},
 		"link":           {2, onApp((*model).link)},

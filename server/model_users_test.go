@@ -38,7 +38,7 @@ func modelUsers() []*modelUser {
 
 // userOperations returns the operations that every user tries. Each makes one change, so a refusal must make none.
 func userOperations() []string {
-	return []string{"deploy", "set a variable", "resize", "set a check", "set a job", "remove a job", "restart", "promote", "link",
+	return []string{"add a path", "deploy", "set a variable", "resize", "set a check", "set a job", "remove a job", "restart", "promote", "link",
 		"unlink", "roll back", "roll back and confirm", "apply", "apply and confirm", "prune", "attach an old volume", "rotate",
 		"rename", "rename a database", "end reviews", "change a setting", "set build settings", "deploy with a build command",
 		"set the backup days"}

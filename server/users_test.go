@@ -223,7 +223,7 @@ developer any: plan-project prepare-project start-task list-tasks show-task canc
 viewer any: export-project
 developer any: add-registry-login remove-registry-login add-drain test-drain remove-drain search-logs
 developer app: update-app set-autoscale end-autoscale change-traffic set-maintenance read-build-log read-release-output cancel-build reveal-config export-config change-config deploy watch-deployment cancel-deployment promote-deployment
-developer app: add-domain remove-domain git-receive-pack-refs git-receive-pack git-lfs-upload read-logs scale restart stop settle rollback diagnose preview preview-deploy purge-cache rebuild run exec create-volume attach-volume detach-volume
+developer app: add-domain remove-domain remove-domain-path git-receive-pack-refs git-receive-pack git-lfs-upload read-logs scale restart stop settle rollback diagnose preview preview-deploy purge-cache rebuild run exec create-volume attach-volume detach-volume
 viewer app: list-runs list-jobs list-job-runs list-reviews
 developer app: apply-service promote set-reviews remove-reviews deploy-review approve-review destroy-review
 developer app: adjust-process start-run stop-run run-job set-job remove-job copy connect link unlink scale-service

@@ -38,6 +38,8 @@ type paasResource[M any] struct {
 	schema schema.Schema
 	// importID lists the attributes that make up an import ID, separated by "/"; nil if there is no import.
 	importID []string
+	// importRest is the attribute that gets the rest of a longer import ID, with its leading "/"; "" if there is none.
+	importRest string
 
 	// plan validates a change without the API, and may fill in computed attributes.
 	plan func(change[M]) error
@@ -139,6 +141,10 @@ func (r *paasResource[M]) Delete(ctx context.Context, req resource.DeleteRequest
 
 func (r *paasResource[M]) ImportState(ctx context.Context, req resource.ImportStateRequest, resp *resource.ImportStateResponse) {
 	parts := strings.Split(req.ID, "/")
+	if n := len(r.importID); r.importRest != "" && len(parts) > n {
+		resp.Diagnostics.Append(resp.State.SetAttribute(ctx, path.Root(r.importRest), "/"+strings.Join(parts[n:], "/"))...)
+		parts = parts[:n]
+	}
 	switch {
 	case r.importID == nil:
 		report(&resp.Diagnostics, invalid("%s cannot be imported", r.name).Because("its secret is shown only once"))

@@ -14,8 +14,10 @@ func (f *Fake) Domains(ctx context.Context, app cluster.AppName) ([]api.DomainIn
 }
 
 func (f *Fake) AddDomain(ctx context.Context, app cluster.AppName, in api.AddDomain) (*api.DomainInfo, error) {
-	return &api.DomainInfo{Domain: cluster.Domain{Host: in.Host, App: app, Redirect: in.Redirect}, TLS: "acme"},
-		cmp.Or(f.record(ctx, "AddDomain", app, in.Host, in.Redirect), f.refuse(in.Host.ValidateRoute()))
+	d := in.Domain()
+	d.App = app
+	return &api.DomainInfo{Domain: d, TLS: "acme"},
+		cmp.Or(f.record(ctx, "AddDomain", app, d.HostPath(), d.RedirectTarget()), f.refuse(in.Host.ValidateRoute()))
 }
 
 func (f *Fake) Traffic(ctx context.Context, app cluster.AppName) (*api.TrafficInfo, error) {

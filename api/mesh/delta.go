@@ -11,6 +11,7 @@ import (
 // full if the agent is of a version that accepts nothing else.
 type Encoder struct {
 	deltas       bool
+	paths        bool   // the router can route by path
 	rosterDigest []byte // of the roster that the agent had at the start
 	rosters      *rosterCache
 	sent         Desired
@@ -18,7 +19,8 @@ type Encoder struct {
 
 // NewEncoder returns the Encoder for a session that began with hello.
 func (s *SessionServer) NewEncoder(hello *Hello) *Encoder {
-	return &Encoder{deltas: hello.Deltas, rosterDigest: hello.RosterDigest, rosters: &s.rosters}
+	return &Encoder{deltas: hello.Deltas, rosterDigest: hello.RosterDigest, rosters: &s.rosters,
+		paths: hello.Node.FeatureLevel >= cluster.LevelRouting}
 }
 
 // Sent returns the indexes of the sets that were encoded last.
@@ -49,6 +51,9 @@ func (e *Encoder) Encode(d Desired) (encoded [][]byte, err error) {
 		messages, e.sent.Assignments = append(messages, e.assignments(d.Assignments)), d.Assignments
 	}
 	if d.Routes != nil {
+		if !e.paths {
+			d.Routes = new(d.Routes.WithoutPaths())
+		}
 		messages, e.sent.Routes = append(messages, e.routes(d.Routes)), d.Routes
 	}
 	for _, m := range messages {

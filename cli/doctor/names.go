@@ -63,6 +63,9 @@ func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus,
 			if len(hosts) == maxLookups {
 				return hosts, out
 			}
+			if slices.ContainsFunc(hosts, func(h servedHost) bool { return h.Hostname == d.Host }) {
+				continue // another path of the same host name
+			}
 			hosts = append(hosts, servedHost{d.Host, d.TLS, routers})
 			if d.Missing != "" && !d.NextTry.IsZero() { // what DNS lacks is judged below
 				out = append(out, display.Warning("certificates",

@@ -26,14 +26,18 @@ func DomainsVerb() *command.Verb {
 		Verbs: []*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list an app's domains and their certificates", Needs: command.NeedsApp,
 				Examples: []string{"paas domains list"}, Run: listDomains},
-			{Name: "add", Summary: "add a domain to an app", Args: "DOMAIN", Takes: command.One,
+			{Name: "add", Summary: "add a domain, or one of its paths, to an app", Args: "DOMAIN", Takes: command.One,
 				Needs: command.NeedsApp, Changes: true, Run: addDomain, Flags: domainFlags(),
 				About: "With --port, requests go to that port of the web replicas, over HTTP/1.1. The health check does not\n" +
 					"cover it. APP-PORT under the apps' domain is available for this. Add a domain again to change its port;\n" +
-					"responses in the cache stay until they expire or are purged.",
+					"responses in the cache stay until they expire or are purged.\n\n" +
+					"With a path, as in shop.example.com/api, the app gets only the requests for that path and those below it.\n" +
+					"The longest path wins. You need the developer role in all apps on the domain, because they share cookies.",
 				Examples: []string{"paas domains add shop.example.com",
-					"paas domains add www.shop.example --redirect shop.example", "paas domains add admin.shop.example --port 9000"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a domain from an app", Args: "DOMAIN", Takes: command.One,
+					"paas domains add www.shop.example --redirect shop.example", "paas domains add admin.shop.example --port 9000",
+					"paas domains add shop.example.com/docs --strip",
+					"paas domains add shop.example.com/old --redirect https://example.org/new"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a domain or path from an app", Args: "DOMAIN", Takes: command.One,
 				Needs: command.NeedsApp, Changes: true, Run: removeDomain,
 				Examples: []string{"paas domains remove shop.example.com"}},
 		}}
@@ -51,18 +55,21 @@ func listDomains(ctx context.Context, in *command.Invocation) error {
 			if d.Default {
 				kind = "default"
 			}
-			if d.Redirect != "" {
-				kind = "→ " + string(d.Redirect)
+			if to := d.RedirectTarget(); to != "" {
+				kind = "→ " + to
 			}
-			rows = append(rows, []string{string(d.Host), kind, o.Value(certificateText(d)),
+			rows = append(rows, []string{d.HostPath(), kind, o.Value(certificateText(d)),
 				cmp.Or(o.Value(d.Leads()), "-"), day(d.Expires),
 				day(d.NextTry)})
 		}
 		o.Table([]string{"DOMAIN", "KIND", "CERTIFICATE", "DNS", "EXPIRES", "RENEWS"}, rows)
 		unseen := false
 		for _, d := range list {
-			if d.Port != 0 {
-				o.Notef("%s %s\n", d.Host, routeText(&d))
+			if d.Port != 0 || d.Strip {
+				o.Notef("%s %s\n", d.HostPath(), routeText(&d))
+			}
+			if d.Warning != "" {
+				o.Warnf("%s", d.Warning)
 			}
 			if astray := d.Astray(); astray != "" && !strings.Contains(d.Missing, d.Record) {
 				o.Warnf("%s %s", d.Host, astray)
@@ -135,23 +142,23 @@ func nextTry(at, now time.Time) string {
 }
 
 func addDomain(ctx context.Context, in *command.Invocation) error {
-	host, err := api.ParseHost(in.Arg(0))
+	domain, err := api.ParseDomain(in.Arg(0))
 	if err != nil {
 		return err
 	}
-	redirect, err := redirectTarget(in)
-	if err != nil {
+	domain.Port, domain.Strip = in.Int("port"), in.Bool("strip")
+	if err := domain.SetRedirect(in.String("redirect")); err != nil {
 		return err
 	}
 	if err := cluster.ValidatePort(in.Int("port")); err != nil && in.IsSet("port") {
 		return err
 	}
-	d, err := in.Client.AddDomain(ctx, in.App, api.AddDomain{Host: host, Redirect: redirect, Port: in.Int("port")})
+	d, err := in.Client.AddDomain(ctx, in.App, domain)
 	if err != nil {
 		return err
 	}
 	if list, err := in.Client.Domains(ctx, in.App); err == nil { // else it is not known where the name leads
-		if i := slices.IndexFunc(list, func(x api.DomainInfo) bool { return x.Host == d.Host }); i >= 0 {
+		if i := slices.IndexFunc(list, func(x api.DomainInfo) bool { return x.HostPath() == d.HostPath() }); i >= 0 {
 			d = &list[i]
 		}
 	}
@@ -160,11 +167,14 @@ func addDomain(ctx context.Context, in *command.Invocation) error {
 		s = &api.ClusterStatus{} // what was added stays: the port is all that is not known
 	}
 	return in.Print(d, func(o *display.Output) {
-		o.Done("%s %s  %s", d.Host, routeText(d), s.Ports().URL(d.Host))
+		o.Done("%s %s  %s", d.HostPath(), routeText(d), s.Ports().URL(d.Host)+d.Path)
+		if d.Warning != "" {
+			o.Warnf("%s", d.Warning)
+		}
 		for _, line := range afterAdd(d, in.Target.Server) {
 			o.Notef("  %s\n", line)
 		}
-		if app, err := in.Client.App(ctx, in.App); err == nil && app.Project != nil && redirect == "" {
+		if app, err := in.Client.App(ctx, in.App); err == nil && app.Project != nil && d.Redirect == "" && d.Path == "" {
 			o.Notef("  Project      the next paas apply of %s updates SERVICE_URL and SERVICE_FQDN variables to the main domain:\n"+
 				"               the first in x-paas.domains, or else the first that was added\n", app.Project.Name)
 		}
@@ -215,38 +225,34 @@ func acmeNote(d *api.DomainInfo) string {
 }
 
 func removeDomain(ctx context.Context, in *command.Invocation) error {
-	host, err := api.ParseHost(in.Arg(0))
+	domain, err := api.ParseDomain(in.Arg(0))
 	if err != nil {
 		return err
 	}
-	if err := in.Client.RemoveDomain(ctx, in.App, host); err != nil {
+	if err := api.RemoveDomainOrPath(ctx, in.Client, in.App, domain.Host, domain.Path); err != nil {
 		return err
 	}
-	return in.Print(api.AddDomain{Host: host}, func(o *display.Output) { o.Done("domain %s removed", host) })
+	return in.Print(domain, func(o *display.Output) { o.Done("domain %s removed", domain.Domain().HostPath()) })
 }
 
 func domainFlags() []cli.Flag {
 	return []cli.Flag{&cli.StringFlag{Name: "redirect",
-		Usage: "`DOMAIN`: redirect (308) to this domain of the app, keeping the path and query"},
+		Usage: "`DOMAIN`: redirect (308) to this domain of the app, keeping the path and query; a path can also redirect to a URL"},
+		&cli.BoolFlag{Name: "strip", Usage: "remove the domain's path from requests, and send it in X-Forwarded-Prefix"},
 		&cli.IntFlag{Name: "port", Usage: "`PORT`: send requests to this port of the web process instead of its own"}}
-}
-
-// redirectTarget parses --redirect. It returns "" if the app itself serves the domain.
-func redirectTarget(in *command.Invocation) (cluster.Hostname, error) {
-	if in.String("redirect") == "" {
-		return "", nil
-	}
-	host, err := api.ParseHost(in.String("redirect"))
-	return cmp.Or(host, cluster.Hostname(in.String("redirect"))), err
 }
 
 // routeText describes where requests for a domain go.
 func routeText(d *api.DomainInfo) string {
-	if d.Redirect != "" {
-		return "redirects to " + string(d.Redirect)
+	if to := d.RedirectTarget(); to != "" {
+		return "redirects to " + to
 	}
+	text := "is routed to " + string(d.App)
 	if d.Port != 0 {
-		return fmt.Sprintf("is routed to port %d of %s", d.Port, d.App)
+		text = fmt.Sprintf("is routed to port %d of %s", d.Port, d.App)
 	}
-	return "is routed to " + string(d.App)
+	if d.Strip {
+		text += ", with the path stripped"
+	}
+	return text
 }

@@ -13,13 +13,15 @@ type Set struct {
 	Index  uint64
 	Domain cluster.Hostname
 
-	apps radix.Tree[cluster.AppName, cluster.AppRoutes]
+	apps  radix.Tree[cluster.AppName, cluster.AppRoutes]
+	paths int // the number of routes with a path
 }
 
 // With returns s with the given routes for an app; nil removes the app. If they are equal to those in s, the result is
 // equal to s.
 func (s Set) With(app cluster.AppName, r *cluster.AppRoutes) Set {
-	if !equal(s.Of(app), r) {
+	if old := s.Of(app); !equal(old, r) {
+		s.paths += countPaths(r) - countPaths(old)
 		radix.Set(&s.apps, app, r)
 	}
 	return s
@@ -64,6 +66,9 @@ func FromTable(t *cluster.RouteTable) Set {
 	for _, rt := range t.Routes {
 		r := of(rt.App)
 		r.Routes = append(r.Routes, rt)
+		if rt.Path != "" {
+			s.paths++
+		}
 	}
 	for _, p := range t.Ports {
 		r := of(p.App)
@@ -85,5 +90,6 @@ func equalRoute(x, y cluster.Route) bool {
 		x.Certificate == y.Certificate && x.Ends == y.Ends && x.Idle == y.Idle && x.Stopped == y.Stopped &&
 		x.Redirect == y.Redirect && x.Maintenance == y.Maintenance && x.Wakes == y.Wakes && x.Grows == y.Grows &&
 		x.Edition == y.Edition && x.Static == y.Static && x.NoIndex == y.NoIndex && x.PasswordHash == y.PasswordHash &&
+		x.Path == y.Path && x.Strip == y.Strip && x.RedirectURL == y.RedirectURL &&
 		x.Canary.Same(y.Canary) && cluster.SameTraffic(x.Traffic, y.Traffic) && slices.Equal(x.Upstreams, y.Upstreams)
 }

@@ -56,10 +56,14 @@ const (
 type domain struct {
 	Host     cluster.Hostname `json:"host"`
 	Port     int              `json:"port"`
-	Redirect cluster.Hostname `json:"redirect"`
+	Redirect string           `json:"redirect"`
+	Path     string           `json:"path"`
+	Strip    bool             `json:"strip"`
+	// Service replaces Host with the default domain of a service.
+	Service string `json:"service"`
 }
 
-// UnmarshalJSON accepts a host name alone.
+// UnmarshalJSON accepts a host name alone, with or without a path.
 func (d *domain) UnmarshalJSON(data []byte) error {
 	type fields domain
 	if data[0] == '"' {

@@ -26,6 +26,8 @@ type route struct {
 	id string
 	// host is equal for routes that share a host name. path is the prefix that the route is limited to, if any.
 	host, path string
+	// strip removes path from requests. rewritten is set if the template adds another prefix to them.
+	strip, rewritten bool
 }
 
 var headerPortRE = cluster.Pattern(`(?m)^# port: *([0-9]{1,5})$`)
@@ -46,7 +48,7 @@ func (l *loader) findRoutes() {
 			port, _ := strconv.Atoi(m[3]) // 0 if there is none
 			r := route{service: s.name, port: port, id: m[2], host: m[2]}
 			if path := s.Environment[key]; path != nil && strings.HasPrefix(*path, "/") {
-				r.path = *path
+				r.path = strings.TrimSuffix(*path, "/")
 			}
 			l.routes = append(l.routes, r)
 		}
@@ -61,22 +63,8 @@ func (l *loader) findRoutes() {
 			l.routes = append(l.routes, route{service: s.name, port: port, id: m[2], host: m[2]})
 		}
 	}
-}
-
-// reviewTemplatePaths reports the routes of a template that cover only a path.
-func (l *loader) reviewTemplatePaths() {
-	for _, r := range l.routes {
-		s := l.find(r.service)
-		if s == nil || len(r.path) < 2 || s.ext.Public != nil || len(s.ext.Domains) > 0 {
-			continue
-		}
-		report := s.note
-		if slices.ContainsFunc(l.routes, func(o route) bool {
-			return o.host == r.host && (o.service != r.service || o.port != r.port && o.port != 0)
-		}) {
-			report = s.differs
-		}
-		report("", "to accept a host name of its own, add x-paas: {public: true}", "paas does not route by path, and the template serves it at %.80s", r.path)
+	if !l.legacy() { // the route of a whole host name provides its address and the main port
+		slices.SortStableFunc(l.routes, func(a, b route) int { return min(len(a.path), 1) - min(len(b.path), 1) })
 	}
 }
 
@@ -246,11 +234,7 @@ func (s *service) readDomains() {
 		if d.Port == s.public[0] {
 			d.Port = 0
 		}
-		host, errHost := api.ParseHost(string(d.Host))
-		redirect, errRedirect := api.ParseHost(string(d.Redirect))
-		if s.accept("x-paas.domains:"+string(d.Host), cmp.Or(errHost, errRedirect, host.ValidateRoute())) {
-			s.out.Domains = append(s.out.Domains, api.AddDomain{Host: host, Port: d.Port, Redirect: redirect})
-		}
+		s.accept("x-paas.domains:"+cmp.Or(string(d.Host), d.Path), s.readDomain(d))
 	}
 	if len(s.public) > maxHTTPPorts {
 		s.refuse("ports", "publish only the HTTP ports", "the service publishes %d ports; the limit is %d", len(s.public), maxHTTPPorts)

@@ -114,7 +114,7 @@ func (s *service) jobSettings(once bool) (settings map[string]any, manual bool) 
 	}
 	if settings["schedule"] != nil && s.public != nil {
 		s.note("ports", "", "ignored, because the service is a job")
-		s.public, s.out.Domains = nil, nil
+		s.public, s.out.Domains, s.out.Paths = nil, nil, nil
 	}
 	for key, set := range map[string]bool{"healthcheck": s.HealthCheck != nil, "deploy.replicas": cmp.Or(s.deploy().Replicas, s.Scale) != nil} {
 		if set && settings["schedule"] != nil {

@@ -54,7 +54,7 @@ func TestRoutesOfLabels(t *testing.T) {
 	for labels, wants := range map[string][]string{
 		"RULE: Host('a.test') || Host('b.test')\nSERVER.port: 7000":          {"port:7000", "domains:[{host:a.test},{host:b.test}]"},
 		"RULE: Host('a.test')\ntraefik.enable: false":                        {"{main:"},
-		"RULE: (Host('a.test') || Host('b.test')) && PathPrefix('/api')":     {"refused", "only /api", "!host:a.test"},
+		"RULE: (Host('a.test') || Host('b.test')) && PathPrefix('/api')":     {"paths:[{host:a.test,path:/api},{host:b.test,path:/api}]", "!domains:"},
 		"RULE: Host('a.test')\nSERVER.scheme: https":                         {"refused", "https to the container"},
 		"RULE: Host('a.test')\ntraefik.http.routers.r.entrypoints: vpn":      {"refused", "private entry point"},
 		"RULE: HostRegexp('(a|b).test')":                                     {"refused", "HostRegexp"},
@@ -63,7 +63,7 @@ func TestRoutesOfLabels(t *testing.T) {
 		"RULE: Host('a.localhost')":                                          {"{web:", "default host name"},
 		"traefik.frontend.rule: Host:a.test\ntraefik.port: 81":               {"port:81", "host:a.test"},
 		"caddy: https://a.test\ncaddy.reverse_proxy: \"{{upstreams 3000}}\"": {"port:3000", "host:a.test"},
-		"caddy: a.test\ncaddy.reverse_proxy: /api/* {{upstreams}}":           {"refused", "only /api/"},
+		"caddy: a.test\ncaddy.reverse_proxy: /api/* {{upstreams}}":           {"paths:[{host:a.test,path:/api}]"},
 	} {
 		t.Run(labels, func(t *testing.T) {
 			check(t, files{"compose.yaml": withKeys(expand.Replace("labels:\n" + labels)), ".env": "DB_PASSWORD=hunter2"}, wants...)

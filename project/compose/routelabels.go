@@ -20,6 +20,8 @@ type labelRoute struct {
 	port int
 	// prefixes is empty if the route covers all paths.
 	prefixes []string
+	// stripped are the prefixes that the proxy removes from requests.
+	stripped []string
 	// unsupported names a part of the route that paas has no counterpart for.
 	unsupported string
 }
@@ -30,6 +32,9 @@ var (
 	backendRE     = cluster.Pattern(`^traefik\.http\.services\.([^.]+)\.loadbalancer\.server\.`)
 	caddyRE       = cluster.Pattern(`^(caddy(?:_\d+)?)((?:\..+)?)\.(?:\d+_)?reverse_proxy(?:_\d+)?$`)
 	upstreamRE    = cluster.Pattern(`\{\{\s*upstreams\s*"?([a-z][a-z2]*)?"?\s*(\d*)\s*\}\}`)
+	// matcherGroupRE matches alternatives of one kind in a rule without arguments.
+	matcherGroupRE = cluster.Pattern(`\(Host(\|\|Host)*\)|\(PathPrefix(\|\|PathPrefix)*\)`)
+	caddyRewriteRE = cluster.Pattern(`\.(\d+_)?(uri|rewrite)(_\d+)?$`)
 	// privateEntryRE matches the names of Traefik's entry points that are probably not on the internet.
 	privateEntryRE = cluster.Pattern(`(?i)intern|privat|local|vpn|tailscale|admin|\blan\b`)
 )
@@ -74,11 +79,18 @@ func (s *service) routerRoutes(rule label, router string) (all []labelRoute) {
 		}
 	}
 	server := "traefik.http.services." + backend + ".loadbalancer.server."
-	base := labelRoute{from: rule, port: s.labelPort(server + "port"),
+	base := labelRoute{from: rule, port: s.labelPort(server + "port"), stripped: s.middlewareValues(router, "stripprefix.prefixes"),
 		unsupported: cmp.Or(s.unsupportedScheme(s.labels[server+"scheme"].value), s.unsupportedOption(router))}
 	alternatives := strings.Split(rule.value, "||")
-	if strings.Contains(ruleMatcherRE().ReplaceAllString(rule.value, ""), "(") { // with groups, each path may limit each host
+	shape := strings.Join(strings.Fields(ruleMatcherRE().ReplaceAllString(rule.value, "$1")), "")
+	if strings.Contains(shape, "(") { // with groups, each path limits each host
 		alternatives = []string{rule.value}
+		if strings.Contains(shape, "PathPrefix") && strings.Contains(matcherGroupRE().ReplaceAllString(shape, ""), "||") {
+			base.unsupported = "nested alternatives with paths"
+		}
+	}
+	if strings.Contains(strings.ReplaceAll(shape, "!ClientIP", ""), "!") {
+		base.unsupported = "a negation"
 	}
 	for _, alternative := range alternatives {
 		matchers := map[string][]string{}
@@ -95,15 +107,33 @@ func (s *service) unsupportedOption(router string) string {
 	if privateEntryRE().MatchString(s.labels[router+".entrypoints"].value) {
 		return "a private entry point"
 	}
-	for _, used := range splitList(strings.ToLower(s.labels[router+".middlewares"].value)) {
-		used, _, _ = strings.Cut(used, "@")
-		for option := range strings.FieldsSeq("addprefix.prefix replacepath.path replacepathregex.regex stripprefix.prefixes stripprefixregex.regex") {
-			if slices.ContainsFunc(s.services, func(o *service) bool { return o.labels["traefik.http.middlewares."+used+"."+option].value != "" }) {
-				return "a middleware that rewrites paths"
-			}
+	for option := range strings.FieldsSeq("addprefix.prefix replacepath.path replacepathregex.regex stripprefixregex.regex") {
+		if s.middlewareValues(router, option) != nil {
+			return rewritesPaths
 		}
 	}
 	return ""
+}
+
+const rewritesPaths = "a middleware that rewrites paths"
+
+// middlewareValues returns the values of an option in the middlewares of a router. Any service may define them.
+func (s *service) middlewareValues(router, option string) (all []string) {
+	for _, used := range splitList(strings.ToLower(s.labels[router+".middlewares"].value)) {
+		used, _, _ = strings.Cut(used, "@")
+		for _, o := range s.services {
+			all = append(all, splitList(o.labels["traefik.http.middlewares."+used+"."+option].value)...)
+		}
+	}
+	return all
+}
+
+// withoutFinalSlashes returns prefixes in the form of paas. The prefix of all paths becomes "".
+func withoutFinalSlashes(prefixes ...[]string) (all []string) {
+	for _, prefix := range slices.Concat(prefixes...) {
+		all = append(all, strings.TrimSuffix(prefix, "/"))
+	}
+	return all
 }
 
 func (s *service) unsupportedScheme(scheme string) string {
@@ -141,12 +171,21 @@ func (r labelRoute) matching(matchers map[string][]string) (all []labelRoute) {
 		r.unsupported = "an unknown syntax"
 	}
 	for _, name := range slices.Sorted(maps.Keys(matchers)) {
-		if !among("Host PathPrefix ClientIP", name) { // reviewLabels covers the last
+		if !among("Host PathPrefix PathPrefixStrip ClientIP", name) { // reviewLabels covers the last
 			r.unsupported = fmt.Sprintf("the matcher %.30s", name)
 		}
 	}
-	if !slices.Contains(matchers["PathPrefix"], "/") {
-		r.prefixes = matchers["PathPrefix"]
+	if prefixes := withoutFinalSlashes(matchers["PathPrefix"], matchers["PathPrefixStrip"]); !slices.Contains(prefixes, "") {
+		r.prefixes = prefixes
+	}
+	r.stripped = withoutFinalSlashes(r.stripped, matchers["PathPrefixStrip"])
+	for _, stripped := range r.stripped { // paas strips a route's whole prefix or nothing
+		partly := func(p string) bool {
+			return p != stripped && (strings.HasPrefix(p, stripped) || strings.HasPrefix(stripped, p))
+		}
+		if stripped != "" && (r.prefixes == nil || slices.ContainsFunc(r.prefixes, partly)) {
+			r.unsupported = rewritesPaths
+		}
 	}
 	for _, r.host = range matchers["Host"] {
 		all = append(all, r)
@@ -166,7 +205,9 @@ func (s *service) caddyRoutes(proxy label, site, block string) []labelRoute {
 	}
 	matchers := map[string][]string{"Host": nil}
 	for _, word := range strings.Fields(proxy.value + " " + s.labels[site+block].value) {
-		if word[0] == '/' {
+		if word[0] == '/' && word != "/" && !strings.HasSuffix(word, "*") {
+			r.unsupported = "an exact path"
+		} else if word[0] == '/' {
 			matchers["PathPrefix"] = append(matchers["PathPrefix"], strings.TrimSuffix(word, "*"))
 		} else if word[0] == '@' {
 			r.unsupported = "a named matcher"
@@ -177,6 +218,18 @@ func (s *service) caddyRoutes(proxy label, site, block string) []labelRoute {
 		host, _, _ := strings.Cut(address, ":")
 		if matchers["Host"] = append(matchers["Host"], host); limited {
 			matchers["PathPrefix"] = append(matchers["PathPrefix"], "/"+strings.TrimSuffix(prefix, "*"))
+		}
+	}
+	prefixes := slices.Compact(slices.Clone(matchers["PathPrefix"]))
+	if strings.Contains(block, "handle_path") {
+		r.stripped = prefixes
+	}
+	if len(prefixes) > 1 {
+		r.unsupported = "several paths for one upstream"
+	}
+	for name := range s.labels { // any of them: order does not matter
+		if len(prefixes) > 0 && strings.HasPrefix(name, site+block+".") && caddyRewriteRE().MatchString(name) {
+			r.unsupported = rewritesPaths
 		}
 	}
 	return r.matching(matchers)
@@ -201,12 +254,10 @@ func (s *service) readLabelRoutes() bool {
 		}
 		return true
 	}
+	// The main port is that of a whole host, if there is one.
+	slices.SortStableFunc(routes, func(a, b labelRoute) int { return min(len(a.prefixes), 1) - min(len(b.prefixes), 1) })
 	for _, r := range routes {
-		whole := func(o labelRoute) bool { return o.host == r.host && o.port == r.port && o.prefixes == nil }
-		if !slices.ContainsFunc(routes, whole) {
-			s.refuse(r.from.place(), "give the service a domain of its own: x-paas: {domains: [HOST]}",
-				"paas does not route by path, and %.120s covers only %.120s", r.from.name, strings.Join(r.prefixes, ", "))
-		} else if r.unsupported != "" {
+		if r.unsupported != "" {
 			s.refuse(r.from.place(), "to publish the service without that, add "+r.replacement(),
 				"%.120s uses %s, which paas does not support", r.from.name, r.unsupported)
 		} else {
@@ -232,7 +283,8 @@ func (r labelRoute) domain() (cluster.Hostname, bool) {
 }
 
 func (s *service) addLabelRoute(r labelRoute) {
-	if r.port != 0 && !slices.Contains(s.public, r.port) {
+	s.fromLabels = append(s.fromLabels, r)
+	if r.port != 0 && !slices.Contains(s.public, r.port) && (r.prefixes == nil || len(s.fromLabels) == 1) {
 		s.public = append(s.public, r.port)
 	}
 	generated := func(name string) bool {
@@ -243,8 +295,8 @@ func (s *service) addLabelRoute(r labelRoute) {
 	case cluster.References(r.host) != nil:
 		s.checkPlaceholders(r.from.key, r.host)
 	case !valid:
-		s.note(r.from.place(), "add your own with x-paas.domains", "it gets its default host name instead of %.80s", r.host)
-	case !slices.ContainsFunc(s.ext.Domains, func(d domain) bool { return d.Host == host }):
+		s.note(r.from.place(), "add your own with x-paas.domains", "it gets a default host name instead of %.80s", r.host)
+	case r.prefixes == nil && !slices.ContainsFunc(s.ext.Domains, func(d domain) bool { return d.Host == host }):
 		s.ext.Domains = append(s.ext.Domains, domain{Host: host, Port: r.port})
 	}
 }

@@ -31,6 +31,8 @@ type service struct {
 	labels map[string]label
 	// public lists the HTTP ports, the main one first. A port of 0 is the one that the image exposes.
 	public []int
+	// fromLabels are the routes of labels that the service gets.
+	fromLabels []labelRoute
 	// envPort is the variable PORT.
 	envPort int
 	// secretParts counts the variables that hold a part of a secret.
@@ -61,6 +63,7 @@ func (l *loader) translate(ctx context.Context) {
 		s.readDependencies()
 		s.readPorts()
 	}
+	l.readPaths()
 	for _, s := range l.services {
 		if s.out.Database == nil && !s.skipped {
 			s.readImage(ctx)
@@ -78,7 +81,6 @@ func (l *loader) translate(ctx context.Context) {
 			l.Project.Services = append(l.Project.Services, s.out)
 		}
 	}
-	l.reviewTemplatePaths()
 	l.checkCycles()
 }
 

@@ -152,10 +152,22 @@ func (x *writer) service(s api.ProjectService) *mapping {
 			domains = append(domains, newMapping().put("host", d.Host).set("port", d.Port).set("redirect", string(d.Redirect)))
 		}
 	}
+	for _, p := range s.Paths {
+		domains = append(domains, pathEntry(p))
+	}
 	for _, p := range s.Ports {
 		ports = append(ports, newMapping().put("port", fmt.Sprintf("%d:%d", p.Public, p.Target)).put("allow", p.Allow))
 	}
 	return m.put("x-paas", ext.set("links", links).set("domains", domains).set("tcp", ports))
+}
+
+// pathEntry returns the entry of x-paas.domains for a path.
+func pathEntry(p api.ServicePath) any {
+	if p == (api.ServicePath{AddDomain: api.AddDomain{Host: p.Host, Path: p.Path}}) {
+		return p.Domain().HostPath()
+	}
+	return newMapping().set("host", string(p.Host)).set("service", p.Service).put("path", p.Path).set("strip", p.Strip).
+		set("port", p.Port).set("redirect", p.Domain().RedirectTarget())
 }
 
 func (x *writer) dependencies(s api.ProjectService) *mapping {

@@ -128,6 +128,12 @@ resource "paas_domain" "www" {
   host     = "www.store.test"
   redirect = paas_domain.shop.host
 }
+resource "paas_domain" "docs" {
+  app   = paas_app.shop.name
+  host  = paas_domain.shop.host
+  path  = "/docs/v1"
+  strip = true
+}
 resource "paas_user" "ada" {
   name = "ada@example.com"
   role = "viewer"
@@ -240,6 +246,7 @@ func (s *shop) renames() {
 func (s *shop) imports() {
 	before := s.app("market").Latest
 	ids := [][2]string{{"paas_service.db", "cache"}, {"paas_app.idle", "idle"}, {"paas_link.idle", "idle/cache"},
+		{"paas_domain.docs", "market/store.test/docs/v1"},
 		{"paas_domain.www", "market/www.store.test"}, {"paas_user.ada", "ada@example.com"}, {"paas_app.shop", "market"}}
 	for _, id := range ids {
 		if out, errs, code := s.run(s.dir, "", "env", "TF_CLI_CONFIG_FILE=tofurc", s.program, "state", "rm", id[0]); code != 0 {

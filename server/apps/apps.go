@@ -137,7 +137,9 @@ func (s *appService) info(st *cluster.State, app *cluster.App, errorShare float6
 		}
 	}
 	for d := range st.DomainsOf(app.Name) {
-		in.Domains = append(in.Domains, d.Host)
+		if d.Path == "" {
+			in.Domains = append(in.Domains, d.Host)
+		}
 	}
 	in.ErrorShare = errorShare
 	in.ServerStatus = in.Status()

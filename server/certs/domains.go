@@ -34,12 +34,17 @@ func (s *domainService) Domains(ctx context.Context, name cluster.AppName) ([]ap
 	for d := range st.DomainsOf(name) {
 		out = append(out, s.info(st, *d))
 	}
+	for _, d := range st.DerivedPaths(app) {
+		info := s.info(st, d)
+		info.Default = true
+		out = append(out, info)
+	}
 	s.describe(ctx, st, out)
 	return out, nil
 }
 
 func (s *domainService) info(st *cluster.State, d cluster.Domain) api.DomainInfo {
-	in := api.DomainInfo{Domain: d, TLS: "acme"}
+	in := api.DomainInfo{Domain: d, TLS: "acme", Warning: pathWarning(st, d)}
 	if d.Host.Private() || s.ACME().Directory == "" {
 		in.TLS = "internal"
 	}
@@ -84,18 +89,18 @@ func (s *domainService) AddDomain(ctx context.Context, name cluster.AppName, in 
 	if d, err := st.Domain(host); err == nil && d.App == name {
 		forPort = true // only its port can change
 	}
-	if host == st.Settings().Domain || under && !strings.Contains(label, ".") && !forPort {
+	if in.Path == "" && (host == st.Settings().Domain || under && !strings.Contains(label, ".") && !forPort) {
 		return nil, reserved(st, name, host, label)
 	}
 	add := command.AddDomain{By: s.By(ctx), Host: host, App: name, Port: in.Port,
-		Redirect: cmp.Or(written(in.Redirect), in.Redirect)}
+		Redirect: cmp.Or(written(in.Redirect), in.Redirect), Path: in.Path, Strip: in.Strip, RedirectURL: in.RedirectURL}
 	if _, err := s.Store.Propose(ctx, add); err != nil {
 		return nil, err
 	}
 	st = s.Store.State()
-	d, err := st.Domain(host)
-	if err != nil {
-		return nil, err
+	d := st.LookupDomain(string(host) + in.Path)
+	if d == nil {
+		return nil, noDomain(st, name, host)
 	}
 	info := s.info(st, *d)
 	return &info, nil
@@ -143,7 +148,7 @@ func noDomain(st *cluster.State, name cluster.AppName, host cluster.Hostname) er
 	var names []string
 	for d := range st.Domains() {
 		if d.App == name {
-			names = append(names, string(d.Host))
+			names = append(names, d.HostPath())
 		}
 	}
 	if near := cluster.Nearest(string(host), names); len(near) > 0 {

@@ -32,7 +32,7 @@ func (c *expiryCache) samples(st *cluster.State) []metric.SampleSet {
 	for f := range st.Files("certificates/") {
 		name, ok := strings.CutSuffix(path.Base(f.Key), ".crt")
 		host := cluster.Hostname(name)
-		if _, err := st.Domain(host); !ok || err != nil || uploaded.Of(host) != nil {
+		if !ok || st.AnyDomainOn(host) == nil || uploaded.Of(host) != nil {
 			continue
 		}
 		if x := c.get(f); x.until.After(last[host].until) { // several CAs may have issued certificates
@@ -47,6 +47,7 @@ func (c *expiryCache) samples(st *cluster.State) []metric.SampleSet {
 	for d := range st.Domains() {
 		if x := last[d.Host]; !x.until.IsZero() {
 			all = append(all, metric.CertificateSamples(d.Host, x.since, x.until))
+			delete(last, d.Host) // its paths share the certificate
 		}
 	}
 	return all

@@ -124,7 +124,7 @@ func (n *nodeCalls) SignEdge(ctx context.Context, csr []byte) ([]byte, error) {
 func isRouted(st *cluster.State, table *routeset.Set, host cluster.Hostname) bool {
 	label, _, _ := strings.Cut(string(host), ".")
 	apps := []cluster.AppName{"", cluster.AppName(label)}
-	if d, err := st.Domain(host); err == nil {
+	if d := st.AnyDomainOn(host); d != nil {
 		apps = append(apps, d.App)
 	}
 	return slices.ContainsFunc(apps, func(app cluster.AppName) bool {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"paas/cluster"
 )
@@ -126,7 +125,7 @@ const maxCheckHosts = 8
 func checkHosts(st *cluster.State, app cluster.AppName) (hosts []cluster.Hostname) {
 	byAge := func(x, y *cluster.Domain) int { return x.CreatedAt.Compare(y.CreatedAt) }
 	for _, d := range slices.SortedStableFunc(st.DomainsOf(app), byAge) {
-		if d.Redirect == "" && d.Port == 0 && !strings.HasPrefix(string(d.Host), "*") && len(hosts) < maxCheckHosts {
+		if d.RedirectTarget() == "" && d.Port == 0 && !d.Host.Wildcard() && !slices.Contains(hosts, d.Host) && len(hosts) < maxCheckHosts {
 			hosts = append(hosts, d.Host)
 		}
 	}

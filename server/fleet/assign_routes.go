@@ -41,10 +41,46 @@ func (a *Assigner) addDependentRoutes(d cluster.Diff, apps appSet) {
 	if parentMayDiffer {
 		maps.Copy(apps, a.children)
 	}
+	a.addPathDependents(d, apps)
 	if d.CertificatesChanged() || d.BaseDomainsChanged() {
 		a.coverage = a.state.Coverage()
 		for r := range a.routes.All() {
 			apps[r.App] = true
+		}
+	}
+}
+
+// addPathDependents adds the apps for which cluster.State.DerivedPaths may have changed.
+func (a *Assigner) addPathDependents(d cluster.Diff, apps appSet) {
+	changed, withPaths := appSet{}, appSet{}
+	for x := range cluster.Versions(d.Domains()) {
+		changed[a.state.Settings().AppOf(x.Host)] = true
+		if x.Path != "" {
+			withPaths[x.App] = true
+		}
+	}
+	for x := range cluster.Versions(d.Apps()) {
+		if changed[x.Name] = true; x.IsReview() {
+			changed[x.Child.Parent] = true
+		}
+	}
+	for name := range changed {
+		for x := range a.state.PathsOn(a.state.Settings().Host(name)) {
+			withPaths[x.App] = true
+		}
+		for x := range a.state.DomainsOf(name) {
+			if x.Path != "" {
+				withPaths[name] = true
+			}
+		}
+	}
+	if len(withPaths) == 0 {
+		return
+	}
+	maps.Copy(apps, withPaths)
+	for name := range a.children {
+		if withPaths[a.state.LookupApp(name).Child.Parent] {
+			apps[name] = true
 		}
 	}
 }

@@ -58,7 +58,7 @@ func TestIncrementalAssignmentsEqualFullOnes(t *testing.T) {
 		server := mesh.NewSessionServer(mesh.SessionServerConfig{Logger: slog.New(slog.DiscardHandler)})
 		var sessions []*testSession
 		for _, id := range nodes {
-			sessions = append(sessions, &testSession{node: id, encoder: server.NewEncoder(&mesh.Hello{Deltas: id != "n4"})})
+			sessions = append(sessions, &testSession{node: id, encoder: server.NewEncoder(&mesh.Hello{Node: cluster.Node{FeatureLevel: cluster.LevelRouting}, Deltas: id != "n4"})})
 		}
 		for range rapid.IntRange(1, 40).Draw(t, "states") {
 			for range rapid.IntRange(1, 3).Draw(t, "missed") {
@@ -215,11 +215,17 @@ func writeSomething(t *rapid.T, d *cluster.Draft, nodes []cluster.NodeID) {
 func writeRouting(t *rapid.T, d *cluster.Draft, app cluster.App) {
 	n := rapid.IntRange(1, 2).Draw(t, "variant")
 	host := cluster.Hostname(fmt.Sprintf("d%d.example.com", n))
-	switch rapid.IntRange(0, 7).Draw(t, "routing") {
+	switch rapid.IntRange(-2, 7).Draw(t, "routing") {
+	case -2:
+		d.RemoveDomain(string(d.State().Settings().Host("a")) + "/api")
+	case -1:
+		app.Reviews = &cluster.Reviews{}
+		d.PutApp(app)
+		d.PutDomain(cluster.Domain{Host: d.State().Settings().Host("a"), Path: "/api", App: app.Name})
 	case 0:
 		d.PutSettings(cluster.Settings{Domain: host})
 	case 1:
-		d.RemoveDomain(host)
+		d.RemoveDomain(string(host))
 	case 2:
 		d.PutCertificate(cluster.Certificate{ID: "c", Names: []cluster.Hostname{host, "*." + host}})
 	case 3:

@@ -130,11 +130,7 @@ func exportApp(st *cluster.State, app *cluster.App, serviceOf map[cluster.AppNam
 			s.Links = append(s.Links, api.ServiceLink{To: cmp.Or(serviceOf[l.To], string(l.To))})
 		}
 	}
-	for d := range st.Domains() {
-		if d.App == app.Name {
-			s.Domains = append(s.Domains, api.AddDomain{Host: d.Host, Redirect: d.Redirect, Port: d.Port})
-		}
-	}
+	s.Domains, s.Paths = exportDomains(st, app.Name, serviceOf)
 	var types []cluster.ProcessType
 	for v := range st.VolumesOf(app.Name) {
 		types = append(types, v.Process)
@@ -143,6 +139,24 @@ func exportApp(st *cluster.State, app *cluster.App, serviceOf map[cluster.AppNam
 		s.Mounts = append(s.Mounts, api.ServiceMount{Volume: m.Volume, Path: m.Path, Process: m.Process, Owner: serviceOf[m.Owner]})
 	}
 	return s
+}
+
+// exportDomains lists an app's domains and paths. A path on the default domain of an exported app names its service.
+func exportDomains(
+	st *cluster.State, app cluster.AppName, serviceOf map[cluster.AppName]string,
+) (domains []api.AddDomain, paths []api.ServicePath) {
+	for d := range st.DomainsOf(app) {
+		if d.Path == "" {
+			domains = append(domains, api.DomainRequest(d))
+			continue
+		}
+		path := api.ServicePath{AddDomain: api.DomainRequest(d)}
+		if owner := st.DefaultDomainOwner(d.Host); owner != nil && serviceOf[owner.Name] != "" {
+			path.Host, path.Service = "", serviceOf[owner.Name]
+		}
+		paths = append(paths, path)
+	}
+	return domains, paths
 }
 
 // exportRelease describes the processes of an app. It declares them unless the app's source does.

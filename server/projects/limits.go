@@ -21,7 +21,7 @@ func checkSize(in api.Project) error {
 	refused := cluster.Invalid("project", "the project is too complex").WithHint("simplify it, or split it; see: paas help compose")
 	references, expanded := 0, 0
 	for _, s := range in.Services {
-		if max(len(s.Mounts), len(s.Files), len(s.Links), len(s.Networks), len(s.Domains), len(s.Ports)) > maxListed {
+		if max(len(s.Mounts), len(s.Files), len(s.Links), len(s.Networks), len(s.Domains), len(s.Paths), len(s.Ports)) > maxListed {
 			return refused.Because("service %s has more than %d mounts, files, links, networks, domains or ports", s.Name, maxListed)
 		}
 		if s.Declaration != nil && len(s.Declaration.CopiedDirs) > cluster.MaxFiles {

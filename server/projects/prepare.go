@@ -123,7 +123,7 @@ func (p *pass) owned(s *service, links []link) cluster.Owned {
 		}
 	}
 	for _, d := range p.domains(s) {
-		o.Domains = append(o.Domains, d.Host)
+		o.Domains = append(o.Domains, d.Domain().HostPath())
 	}
 	for _, port := range s.Ports {
 		o.Ports = append(o.Ports, port.Public)

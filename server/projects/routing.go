@@ -60,12 +60,16 @@ func (p *pass) noteAddedHosts(s *service) {
 	}
 }
 
-// domains returns the domains that a service needs in addition to its default one, with redirects last.
+// domains returns the domains and paths that a service needs in addition to its default one, with redirects last.
 func (p *pass) domains(s *service) (all []api.AddDomain) {
 	for _, d := range s.Domains {
 		if d.Host = p.hostOf(s.plan.App, d); d.Host != p.st.Settings().Host(s.plan.App) {
 			all = append(all, d)
 		}
+	}
+	for _, d := range s.Paths {
+		d.Host = cmp.Or(d.Host, p.st.Settings().Host(p.apps[d.Service]))
+		all = append(all, d.AddDomain)
 	}
 	slices.SortStableFunc(all, func(a, b api.AddDomain) int { return cmp.Compare(a.Redirect, b.Redirect) })
 	return all
@@ -75,16 +79,16 @@ func (p *pass) domains(s *service) (all []api.AddDomain) {
 func (p *pass) withdraw(s *service) error {
 	app, wanted := p.app(s), p.domains(s)
 	var gone []*cluster.Domain
-	for _, host := range app.Project.Owned.Domains {
-		i := slices.IndexFunc(wanted, func(w api.AddDomain) bool { return w.Host == host })
-		if d, err := p.st.Domain(host); err == nil && d.App == app.Name && (i < 0 || wanted[i].Redirect != d.Redirect) {
+	for _, name := range app.Project.Owned.Domains {
+		i := slices.IndexFunc(wanted, func(w api.AddDomain) bool { return w.Domain().HostPath() == name })
+		if d := p.st.LookupDomain(name); d != nil && d.App == app.Name && (i < 0 || wanted[i].Redirect != d.Redirect) {
 			gone = append(gone, d)
 		}
 	}
 	slices.SortStableFunc(gone, func(a, b *cluster.Domain) int { return cmp.Compare(b.Redirect, a.Redirect) })
 	for _, d := range gone {
-		s.record(remove, "domain", "%s", d.Host)
-		if err := p.do(command.RemoveDomain{By: p.by, App: app.Name, Host: d.Host}); err != nil {
+		s.record(remove, "domain", "%s", d.HostPath())
+		if err := p.do(command.RemoveDomain{By: p.by, App: app.Name, Host: d.Host, Path: d.Path}); err != nil {
 			return err
 		}
 	}
@@ -107,29 +111,39 @@ func indexOfPort(ports []cluster.PublicPort, port cluster.PublicPort) int {
 
 func (p *pass) addDomains(s *service) error {
 	settings := p.st.Settings()
+	for _, d := range s.Paths {
+		if _, known := p.apps[d.Service]; d.Host == "" && !known {
+			return cluster.NotFound("project", "path %.60q is on the domain of service %.60q, which is skipped or does not exist", d.Path, d.Service)
+		}
+	}
 	for _, d := range p.domains(s) {
 		op := add
-		if old, err := p.st.Domain(d.Host); err == nil && old.App == s.plan.App {
-			if op = change; old.Port == d.Port && old.Redirect == d.Redirect {
+		if old := p.st.LookupDomain(d.Domain().HostPath()); old != nil && old.App == s.plan.App {
+			if op = change; api.DomainRequest(old) == d {
 				continue
 			}
 		}
 		label, below := strings.CutSuffix(string(d.Host), "."+string(settings.Domain))
-		if op == add && (d.Host == settings.Domain || below && !strings.Contains(label, ".") && d.Host != settings.PortHost(s.plan.App, d.Port)) {
+		if op == add && d.Path == "" &&
+			(d.Host == settings.Domain || below && !strings.Contains(label, ".") && d.Host != settings.PortHost(s.plan.App, d.Port)) {
 			return cluster.Conflict("domain_reserved", "domain %s is reserved", d.Host).
 				Because("names directly under %s belong to apps", settings.Domain).WithHint("name the app instead, with x-paas.app")
 		}
-		if err := p.do(command.AddDomain{By: p.by, App: s.plan.App, Host: d.Host, Redirect: d.Redirect, Port: d.Port}); err != nil {
+		if err := p.do(command.AddDomain{By: p.by, App: s.plan.App, Host: d.Host, Redirect: d.Redirect, Port: d.Port,
+			Path: d.Path, Strip: d.Strip, RedirectURL: d.RedirectURL}); err != nil {
 			return err
 		}
-		text := string(d.Host)
+		text := d.Domain().HostPath()
 		if d.Port != 0 {
 			text += fmt.Sprintf(" → port %d", d.Port)
-		} else if d.Redirect != "" {
-			text += " redirects to " + string(d.Redirect)
+		} else if to := d.Domain().RedirectTarget(); to != "" {
+			text += " redirects to " + to
+		}
+		if d.Strip {
+			text += ", with the path stripped"
 		}
 		s.record(op, "domain", "%s", text)
-		s.plan.Public = append(s.plan.Public, p.config.URL(d.Host))
+		s.plan.Public = append(s.plan.Public, p.config.URL(d.Host)+d.Path)
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func nameFree(s *cluster.State, name cluster.AppName) error {
 			return cluster.Conflict("domain_taken", "app name %s is not available", name).
 				Because("its domain %s serves the dashboard", host).WithHint("choose another name")
 		}
-		if x, err := s.Domain(host); err == nil {
+		if x := s.AnyDomainOn(host); x != nil {
 			return cluster.Conflict("domain_taken", "app name %s is not available", name).
 				Because("its domain %s belongs to app %s", host, x.App).WithHint("choose another name")
 		}
@@ -200,8 +200,11 @@ func destroyApp(b By, d *cluster.Draft, name cluster.AppName) {
 	}
 	for x := range s.Domains() {
 		if x.App == name {
-			d.RemoveDomain(x.Host)
+			d.RemoveDomain(x.HostPath())
 		}
+	}
+	for _, x := range d.State().PathsOnDefaultDomain(name) { // a later app of this name must not inherit them
+		removeDomain(b, d, x)
 	}
 	detachAll(d, name)
 	endArchives(b, d, name, "")

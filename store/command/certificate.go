@@ -52,9 +52,9 @@ func (c RemoveCertificate) apply(d *cluster.Draft) (Outcome, error) {
 	for dom := range d.State().Domains() {
 		if dom.Host.Wildcard() && left.Of(dom.Host) == nil {
 			return Outcome{}, cluster.Conflict("certificate_needed", "certificate %s cannot be removed", c.ID).
-				Because("domain %s of app %s uses it", dom.Host, dom.App).
+				Because("domain %s of app %s uses it", dom.HostPath(), dom.App).
 				WithHint(fmt.Sprintf("add a replacement first: paas certs add cert.pem key.pem\n"+
-					"or remove the domain: paas domains remove '%s' -a %s", dom.Host, dom.App))
+					"or remove the domain: paas domains remove '%s' -a %s", dom.HostPath(), dom.App))
 		}
 	}
 	c.record(d, cluster.Event{Action: "certificate.removed", Target: string(c.ID)}, nameText(x.Names))

@@ -45,6 +45,11 @@ func ownersIn(st *cluster.State) (names []cluster.AppName) {
 			names = append(append(names, v.App), v.Guests...)
 		}
 	}
+	for l := range st.RegistryLogins() {
+		if l.App != "" { // a login can precede its app
+			names = append(names, l.App)
+		}
+	}
 	return names
 }
 

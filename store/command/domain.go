@@ -9,20 +9,28 @@ import (
 )
 
 // AddDomain routes a host name to an app, or redirects it to another host name of the app. For a host name
-// that the app has already, it only changes Port.
+// that the app has already, it only changes Port. With Path, it adds or changes that path of the host name.
 type AddDomain struct {
 	By
-	Host     cluster.Hostname
-	App      cluster.AppName
-	Redirect cluster.Hostname `cbor:",omitempty"`
-	Port     int              `cbor:",omitempty"`
+	Host        cluster.Hostname
+	App         cluster.AppName
+	Redirect    cluster.Hostname `cbor:",omitempty"`
+	Port        int              `cbor:",omitempty"`
+	Path        string           `cbor:",omitempty"`
+	Strip       bool             `cbor:",omitempty"`
+	RedirectURL string           `cbor:",omitempty"`
+}
+
+func (c AddDomain) domain() cluster.Domain {
+	return cluster.Domain{Host: c.Host, App: c.App, CreatedAt: c.At, CreatedBy: c.Actor, Redirect: c.Redirect, Port: c.Port,
+		Path: c.Path, Strip: c.Strip, RedirectURL: c.RedirectURL}
 }
 
 func (c AddDomain) fieldLevel() int {
 	if c.Port != 0 {
-		return cluster.LevelProjects
+		return max(cluster.LevelProjects, c.routerLevel())
 	}
-	return 0
+	return c.routerLevel()
 }
 
 func (c AddDomain) apply(d *cluster.Draft) (Outcome, error) {
@@ -33,8 +41,11 @@ func (c AddDomain) apply(d *cluster.Draft) (Outcome, error) {
 	if err := cmp.Or(app.NoService("the domain was not added"), app.NoChild("the domain was not added")); err != nil {
 		return Outcome{}, err
 	}
-	if err := cmp.Or(c.Host.ValidateRoute(), c.checkPort(d.State())); err != nil {
+	if err := cmp.Or(c.Host.ValidateRoute(), c.domain().ValidatePath(), c.checkPort(d.State())); err != nil {
 		return Outcome{}, err
+	}
+	if c.Path != "" {
+		return c.putPath(d)
 	}
 	if x, err := d.State().Domain(c.Host); err == nil && x.App == c.App && x.Redirect == c.Redirect &&
 		(x.Port != 0 || c.Port != 0) {
@@ -43,6 +54,10 @@ func (c AddDomain) apply(d *cluster.Draft) (Outcome, error) {
 	if err := c.checkFree(d.State()); err != nil {
 		return Outcome{}, err
 	}
+	return c.add(d)
+}
+
+func (c AddDomain) add(d *cluster.Draft) (Outcome, error) {
 	if err := c.checkRedirect(d.State()); err != nil {
 		return Outcome{}, err
 	}
@@ -51,20 +66,23 @@ func (c AddDomain) apply(d *cluster.Draft) (Outcome, error) {
 			Because("a wildcard domain requires an uploaded certificate that covers it").
 			WithHint("upload one first: paas certs add cert.pem key.pem")
 	}
-	d.PutDomain(cluster.Domain{Host: c.Host, App: c.App, CreatedAt: c.At, CreatedBy: c.Actor, Redirect: c.Redirect,
-		Port: c.Port})
-	c.event(d, cluster.Event{Action: "domain.added", App: c.App, Target: string(c.Host), Text: c.text()})
+	d.PutDomain(c.domain())
+	c.event(d, cluster.Event{Action: "domain.added", App: c.App, Target: c.domain().HostPath(), Text: c.text()})
 	return Outcome{}, nil
 }
 
 func (c AddDomain) text() string {
-	switch {
-	case c.Redirect != "":
-		return fmt.Sprintf("%s redirects to %s", c.Host, c.Redirect)
-	case c.Port != 0:
-		return fmt.Sprintf("%s routed to port %d of app %s", c.Host, c.Port, c.App)
+	x, stripped := c.domain(), ""
+	if c.Strip {
+		stripped = ", with the path stripped"
 	}
-	return fmt.Sprintf("%s routed to app %s", c.Host, c.App)
+	switch {
+	case x.RedirectTarget() != "":
+		return fmt.Sprintf("%s redirects to %s", x.HostPath(), x.RedirectTarget())
+	case c.Port != 0:
+		return fmt.Sprintf("%s routed to port %d of app %s%s", x.HostPath(), c.Port, c.App, stripped)
+	}
+	return fmt.Sprintf("%s routed to app %s%s", x.HostPath(), c.App, stripped)
 }
 
 func (c AddDomain) changePort(d *cluster.Draft, x cluster.Domain) (Outcome, error) {
@@ -92,7 +110,7 @@ func (c AddDomain) checkPort(s *cluster.State) error {
 // checkRedirect checks that Redirect is a host name that the app itself serves. That prevents redirect loops, and lets
 // RemoveDomain protect the target.
 func (c AddDomain) checkRedirect(s *cluster.State) error {
-	if c.Redirect == "" || c.Redirect == s.Settings().Host(c.App) {
+	if c.Redirect == "" || c.Redirect == s.Settings().Host(c.App) && c.Redirect != c.Host {
 		return nil
 	}
 	e := cluster.Invalid("redirect", "domain %s cannot redirect to %s", c.Host, oneLine(string(c.Redirect)))
@@ -152,6 +170,8 @@ type RemoveDomain struct {
 	By
 	Host cluster.Hostname
 	App  cluster.AppName
+	// Path selects one path of Host. Without it, the paths of Host stay.
+	Path string `cbor:",omitempty"`
 }
 
 func (c RemoveDomain) apply(d *cluster.Draft) (Outcome, error) {
@@ -159,33 +179,38 @@ func (c RemoveDomain) apply(d *cluster.Draft) (Outcome, error) {
 	if _, err := s.App(c.App); err != nil {
 		return Outcome{}, err
 	}
-	x, err := s.Domain(c.Host)
-	if err != nil || x.App != c.App {
+	x := s.LookupDomain(string(c.Host) + c.Path)
+	if x == nil || x.App != c.App || x.Path != c.Path {
 		return Outcome{}, c.notFound(s)
 	}
 	for from := range s.Domains() {
-		if from.App == c.App && from.Redirect == c.Host {
+		if from.App == c.App && from.Redirect == c.Host && c.Path == "" {
 			return Outcome{}, cluster.Conflict("domain_in_use", "domain %s cannot be removed", c.Host).
-				Because("%s redirects to it", from.Host).
-				WithHint(fmt.Sprintf("remove the redirect first: paas domains remove %s -a %s", from.Host, c.App))
+				Because("%s redirects to it", from.HostPath()).
+				WithHint(fmt.Sprintf("remove the redirect first: paas domains remove %s -a %s", from.HostPath(), c.App))
 		}
 	}
-	d.RemoveDomain(c.Host)
-	c.event(d, cluster.Event{Action: "domain.removed", App: c.App, Target: string(c.Host), Text: fmt.Sprintf("%s no longer routed to app %s", c.Host, c.App)})
+	removeDomain(c.By, d, x)
 	return Outcome{}, nil
+}
+
+func removeDomain(b By, d *cluster.Draft, x *cluster.Domain) {
+	d.RemoveDomain(x.HostPath())
+	b.event(d, cluster.Event{Action: "domain.removed", App: x.App, Target: x.HostPath(),
+		Text: fmt.Sprintf("%s no longer routed to app %s", x.HostPath(), x.App)})
 }
 
 // notFound returns the not-found error. It does not reveal whether another app has the host name.
 func (c RemoveDomain) notFound(s *cluster.State) error {
-	e := cluster.NotFound("domain", "app %s has no domain %q", c.App, oneLine(string(c.Host)))
-	if c.Host == s.Settings().Host(c.App) {
+	e := cluster.NotFound("domain", "app %s has no domain %q", c.App, oneLine(string(c.Host)+c.Path))
+	if c.Path == "" && c.Host == s.Settings().Host(c.App) {
 		return e.Because("it is the app's default domain, which cannot be removed")
 	}
 	var names []string
 	for x := range s.Domains() {
 		if x.App == c.App {
-			names = append(names, string(x.Host))
+			names = append(names, x.HostPath())
 		}
 	}
-	return e.WithNearest(string(c.Host), names).WithHint("list them with: paas domains -a " + string(c.App))
+	return e.WithNearest(string(c.Host)+c.Path, names).WithHint("list them with: paas domains -a " + string(c.App))
 }

@@ -51,6 +51,9 @@ func (c JoinProject) authorize(p permission) error {
 
 // The subdomains of an app's default domain are its own, because they can get its cookies.
 func (c AddDomain) authorize(p permission) error {
+	if err := c.authorizeSharing(p); err != nil {
+		return err
+	}
 	for _, parent, more := strings.Cut(string(c.Host), "."); more; _, parent, more = strings.Cut(parent, ".") {
 		if app := p.state.LookupApp(p.state.Settings().AppOf(cluster.Hostname(parent))); app != nil {
 			return refusedAs(p.needDeveloper(app.Name), "domain %s is below that of app %s", c.Host, app.Name)

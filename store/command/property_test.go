@@ -257,9 +257,9 @@ func (g *commands) drawDomain() Command {
 		open.By = g.by()
 		return pick(g.t, "ports", open, SetPorts{By: open.By, App: open.App})
 	case 1, 2, 3:
-		return AddDomain{By: g.by(), App: g.app(), Host: host, Port: pick(g.t, "port", 0, 0, 9000)}
+		return AddDomain{By: g.by(), App: g.app(), Host: host, Port: pick(g.t, "port", 0, 0, 9000), Path: pick(g.t, "path", "", "/api")}
 	}
-	return RemoveDomain{By: g.by(), App: g.app(), Host: host}
+	return RemoveDomain{By: g.by(), App: g.app(), Host: host, Path: pick(g.t, "path", "", "/api")}
 }
 
 func (g *commands) drawToken() Command {
@@ -461,12 +461,12 @@ func checkApps(rt *rapid.T, s *cluster.State) {
 		}
 		seen[key] = true
 	}
-	hosts := map[cluster.Hostname]bool{}
+	hosts := map[string]bool{}
 	for _, route := range s.Routes().Routes {
-		if hosts[route.Host] {
-			rt.Fatalf("two routes for %s", route.Host)
+		if hosts[string(route.Host)+route.Path] {
+			rt.Fatalf("two routes for %s%s", route.Host, route.Path)
 		}
-		hosts[route.Host] = true
+		hosts[string(route.Host)+route.Path] = true
 	}
 }
 

@@ -39,7 +39,7 @@ func (c ChangeSettings) apply(d *cluster.Draft) (Outcome, error) {
 	if err := cmp.Or(after.Validate(), checkBaseDomains(d.State(), &next), checkPublicHost(d.State(), &next)); err != nil {
 		return Outcome{}, err
 	}
-	moveRedirects(d, &old, &next)
+	moveDefaultDomains(d, &old, &next)
 	d.PutSettings(next)
 	for _, k := range setting.Keys() {
 		if _, named := c.Values[k.Name]; !named && before[k.Name] == after[k.Name] {
@@ -114,10 +114,10 @@ func checkBaseDomains(s *cluster.State, next *cluster.Settings) error {
 		for x := range s.Domains() {
 			label, parent, _ := strings.Cut(string(x.Host), ".")
 			name := cluster.AppName(label)
-			own := name == x.App && x.Redirect == "" && x.Port == 0
+			own := name == x.App && x.Redirect == "" && x.Port == 0 && x.Path == ""
 			if x.Host == base || parent == string(base) && !own && (label == "*" || s.LookupApp(name) != nil) {
-				return taken.Because("%s is a custom domain of app %s", x.Host, x.App).
-					WithHint(fmt.Sprintf("remove it first: paas domains remove %s -a %s", x.Host, x.App))
+				return taken.Because("%s is a custom domain of app %s", x.HostPath(), x.App).
+					WithHint(fmt.Sprintf("remove it first: paas domains remove %s -a %s", x.HostPath(), x.App))
 			}
 		}
 	}
@@ -128,7 +128,7 @@ func checkBaseDomains(s *cluster.State, next *cluster.Settings) error {
 func checkPublicHost(s *cluster.State, next *cluster.Settings) error {
 	host := next.PublicHost()
 	app := s.LookupApp(next.AppOf(host))
-	if x, err := s.Domain(host); err == nil {
+	if x := s.AnyDomainOn(host); x != nil {
 		app = s.LookupApp(x.App)
 	}
 	if app == nil {
@@ -139,10 +139,13 @@ func checkPublicHost(s *cluster.State, next *cluster.Settings) error {
 		WithHint("use the base domain: paas settings set public-url=https://" + string(next.Domain))
 }
 
-// moveRedirects makes the redirects to an app's default domain follow a new base domain.
-func moveRedirects(d *cluster.Draft, old, next *cluster.Settings) {
+// moveDefaultDomains makes the redirects to an app's default domain, and the paths on it, follow a new base domain.
+func moveDefaultDomains(d *cluster.Draft, old, next *cluster.Settings) {
 	if old.Domain == next.Domain {
 		return
+	}
+	for app := range d.State().Apps() {
+		d.MovePaths(app.Name, next.Host(app.Name))
 	}
 	for _, x := range slices.Collect(d.State().Domains()) {
 		if x.Redirect == old.Host(x.App) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"strings"
 
 	"paas/api"
@@ -36,10 +37,10 @@ func showDomains(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	for _, d := range all {
-		if d.Default && d.DNS != "" {
+		if d.Default && d.Path == "" && d.DNS != "" {
 			p.Default = d.Host
 		}
-		if d.Redirect == "" && !d.Host.Wildcard() {
+		if d.Redirect == "" && d.Path == "" && !d.Host.Wildcard() {
 			p.Targets = append(p.Targets, d.Host)
 		}
 	}
@@ -50,13 +51,14 @@ func showDomains(ctx context.Context, v *web.Visit) (*web.View, error) {
 
 func addDomain(ctx context.Context, v *web.Visit) (string, error) {
 	f := v.Form()
-	host, err := api.ParseHost(f.Text("host"))
-	in := api.AddDomain{Host: host, Redirect: cluster.Hostname(f.Text("redirect")), Port: f.Int("port", "Port")}
+	in, err := api.ParseDomain(f.Text("host"))
+	in.Redirect, in.RedirectURL = cluster.Hostname(f.Text("redirect")), f.Text("redirect-url")
+	in.Port, in.Strip = f.Int("port", "Port"), f.Checked("strip")
 	if err := cmp.Or(err, f.Err()); err != nil {
 		return "", err
 	}
 	_, err = v.API.AddDomain(ctx, v.AppName(), in)
-	if e, ok := errors.AsType[*cluster.Error](err); ok && host.Wildcard() && strings.Contains(e.Hint, "paas certs") {
+	if e, ok := errors.AsType[*cluster.Error](err); ok && in.Host.Wildcard() && strings.Contains(e.Hint, "paas certs") {
 		err = e.WithHint("upload a wildcard certificate on the Certificates page first")
 	}
 	return v.AppPath("/domains"), err
@@ -68,14 +70,24 @@ func askRemoveDomain(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	host, at := v.Request.PathValue("host"), "/apps/"+string(a.Name)+"/domains"
+	action, effect := at+"/"+host+"/remove", "Requests to this domain will get an error page, except for paths that were added separately."
+	path := v.Request.URL.Query().Get("path")
+	if path != "" {
+		action += "?path=" + url.QueryEscape(path)
+		effect = "Its requests will go to the app with the next shorter path or the whole domain, if there is one."
+	}
 	return web.Confirm(v.AppView(a, "", "Domains", "/domains"),
-		&web.Confirmation{Question: "Remove " + host + " from " + string(a.Name) + "?",
-			Text: []string{"Requests to this domain will get an error page."}, Action: at + "/" + host + "/remove",
+		&web.Confirmation{Question: "Remove " + host + path + " from " + string(a.Name) + "?",
+			Text: []string{effect}, Action: action,
 			Button: "Remove", Keep: "Cancel", Back: at, Risky: true},
-		fmt.Sprintf("paas domains remove %s -a %s", host, a.Name)), nil
+		fmt.Sprintf("paas domains remove %s -a %s", host+path, a.Name)), nil
 }
 
 func removeDomain(ctx context.Context, v *web.Visit) (string, error) {
 	app := cluster.AppName(v.Request.PathValue("app"))
-	return fmt.Sprintf("/apps/%s/domains", app), v.API.RemoveDomain(ctx, app, cluster.Hostname(v.Request.PathValue("host")))
+	host, path := cluster.Hostname(v.Request.PathValue("host")), v.Request.URL.Query().Get("path")
+	if path != "" {
+		return v.AppPath("/domains"), v.API.RemoveDomainPath(ctx, app, host, path)
+	}
+	return v.AppPath("/domains"), v.API.RemoveDomain(ctx, app, host)
 }

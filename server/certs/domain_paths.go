@@ -1,0 +1,42 @@
+package certs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"paas/cluster"
+	"paas/store/command"
+)
+
+func (s *domainService) RemoveDomainPath(ctx context.Context, name cluster.AppName, host cluster.Hostname, path string) error {
+	if _, _, err := s.FindApp(ctx, name); err != nil {
+		return err
+	}
+	d := cluster.Domain{Host: written(host), Path: cmp.Or(path, "/")} // an empty path would select the whole domain
+	if err := cmp.Or(d.Host.ValidateRoute(), d.ValidatePath()); err != nil {
+		return err
+	}
+	_, err := s.Store.Propose(ctx, command.RemoveDomain{By: s.By(ctx), App: name, Host: d.Host, Path: d.Path})
+	return err
+}
+
+// pathWarning returns api.DomainInfo.Warning.
+func pathWarning(st *cluster.State, d cluster.Domain) string {
+	if d.Path == "" {
+		return ""
+	}
+	switch root := st.RootApp(d.Host); {
+	case root == nil:
+		return fmt.Sprintf("no app has the whole domain %s, so requests that match none of its paths get 404", d.Host)
+	case d.RedirectTarget() == "" && restricted(st.RootOf(root)) && !restricted(st.RootOf(st.LookupApp(d.App))):
+		return fmt.Sprintf("access to %s is restricted, but %s is open to everyone, because it has the traffic rules of %s",
+			d.Host, d.Path, d.App)
+	}
+	return ""
+}
+
+// restricted reports whether an app admits only some visitors.
+func restricted(app *cluster.App) bool {
+	return app != nil && app.Traffic != nil && (app.Traffic.User != "" || len(app.Traffic.Allow) > 0)
+}
