@@ -187,7 +187,11 @@ func TestFaultComposeDifferential(t *testing.T) {
 // TestFaultComposeFromRelease applies the projects with the last release, and plans them after an upgrade.
 func TestFaultComposeFromRelease(t *testing.T) {
 	// corrections has a part of each plan that is not empty.
-	corrections := map[string]string{}
+	corrections := map[string]string{
+		"case-bind-writable": "save the files with paas cp",
+		"case-ports":         "a debugger there would let anyone run code",
+		"case-seed-slow":     "now it runs once more and completes",
+	}
 	h := placeHost(t)
 	t.Cleanup(h.purge)
 	current := h.bin
@@ -208,10 +212,12 @@ func TestFaultComposeFromRelease(t *testing.T) {
 	h.start()
 	h.await("the upgrade", time.Minute, func() string { return lacks(h.must("", "events"), "all servers are upgraded") })
 	for _, c := range applied {
-		out, errs, code := h.paas(c.dir, "plan", "--exit-code")
-		text := strings.Join(strings.Fields(out+errs), " ")
-		if want, changes := corrections[strings.TrimPrefix(c.name, "case-")]; changes != (code != 0) || !strings.Contains(text, want) {
-			t.Errorf("%s: exit %d, want %q in\n%s%s", c.name, code, want, out, errs)
-		}
+		h.await("the plan of "+c.name, 30*time.Second, func() string { // the seed has to exit once after the restart
+			out, errs, code := h.paas(c.dir, "plan", "--exit-code")
+			if want, changes := corrections[c.name]; changes != (code != 0) || !strings.Contains(out+errs, want) {
+				return fmt.Sprintf("exit %d, want %q in\n%s%s", code, want, out, errs)
+			}
+			return ""
+		})
 	}
 }
