@@ -89,7 +89,7 @@ func (j *job) whyMissing(tree fs.FS, folder, name string) (cause, hint string) {
 		return "which " + ignore + " excludes", fmt.Sprintf("create it in the Dockerfile, or commit it; or add the line %q to %s, and run: paas deploy",
 			"!"+strings.TrimPrefix(full, path.Dir(ignore)+"/"), path.Join(path.Dir(ignore), ".paasignore"))
 	default:
-		return "which is not in the source", "check its name; if the Dockerfile needs a parent directory, see: paas help monorepos"
+		return "which is not in the source", "check its name; if the Dockerfile needs a parent directory, see: paas help deploying"
 	}
 	return "", ""
 }

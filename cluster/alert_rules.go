@@ -101,7 +101,7 @@ var defaultAlertRules = []AlertRule{
 		Summary: "automatic failover of {{app}} is still paused"},
 	{Name: alertConnections, Severity: SeverityWarning, For: time.Minute,
 		Query:   `round(max by (app) (100 * paas_router_connections / paas_router_connections_limit)) >= 80`,
-		Summary: "{{app}} is using {{value}}% of its WebSockets and event streams on a router; see: paas help websockets"},
+		Summary: "{{app}} is using {{value}}% of its WebSockets and event streams on a router; see: paas help router"},
 	{Name: "database-connections", Severity: SeverityWarning, For: 2 * time.Minute,
 		Query:   `100 * paas_service_connections / paas_service_connections_limit > 85`,
 		Summary: "{{app}} is using {{value}}% of its connections"},

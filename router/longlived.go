@@ -15,7 +15,7 @@ const eventStreamType = "text/event-stream"
 
 var failConnections = failure{status: http.StatusServiceUnavailable, code: "H-connections", title: "Too many open connections",
 	text:   "The router cannot hold more WebSockets and event streams. Other requests are still served.",
-	advice: "More replicas do not help. Add memory, open files or another router; see", run: "paas help websockets"}
+	advice: "More replicas do not help. Add memory, open files or another router; see", run: "paas help router"}
 
 // failNodeConnections is the response if the node of a replica has no tunnel left for the connection.
 func failNodeConnections() failure {

@@ -21,7 +21,7 @@ const dokployFile = "template.toml"
 type dokployTemplate struct {
 	Variables map[string]any
 	Config    struct {
-		// Env is a table, or a list of "KEY=value".
+		// Env is a table, a list of tables, or a list of "KEY=value".
 		Env     any
 		Domains []struct {
 			ServiceName, Host, Path, InternalPath string
@@ -93,6 +93,10 @@ func (t *dokployTemplate) env() map[string]any {
 	env, _ := t.Config.Env.(map[string]any)
 	lines, _ := t.Config.Env.([]any)
 	env = cluster.CloneConfig(env)
+	tables, _ := t.Config.Env.([]map[string]any)
+	for _, table := range tables {
+		maps.Copy(env, table)
+	}
 	for _, line := range lines {
 		if key, value, ok := strings.Cut(fmt.Sprint(line), "="); ok && !strings.HasPrefix(key, "#") {
 			env[strings.TrimSpace(key)] = strings.Trim(value, `"`)
