@@ -11,6 +11,7 @@ import (
 	"paas/agent/tunnel"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/router/udp"
 )
 
 // newGateway returns the gateway, wired to the agent. The gateway calls none of the functions before Run.
@@ -20,6 +21,9 @@ func (a *Agent) newGateway() *gateway.Gateway {
 		Node: a.config.Node().ID, Zone: a.config.Zone, Network: a.docker, Healthy: a.healthy,
 		Call: func(ctx context.Context, id cluster.NodeID, call gateway.Call) (*tls.Conn, error) {
 			return a.tunnelDialer.Link(ctx, id, call)
+		},
+		CallUDP: func(ctx context.Context, id cluster.NodeID, call gateway.Call) (udp.Conn, error) {
+			return a.tunnelDialer.LinkUDP(ctx, id, call)
 		},
 		Redirect:    func(tcp, udp uint16) error { return a.wall.RedirectLinks(tcp, udp) },
 		Shortcut:    func(all []engine.Shortcut) error { return a.wall.SetShortcuts(all) },

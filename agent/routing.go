@@ -10,10 +10,12 @@ import (
 	"time"
 
 	"paas/agent/engine"
+	"paas/agent/gateway"
 	"paas/agent/tunnel"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/router"
+	"paas/router/udp"
 )
 
 // newestSession is the replicated certificate storage as the router sees it:
@@ -116,6 +118,17 @@ func (a *Agent) dialPort(ctx context.Context, node cluster.NodeID, app cluster.A
 	return a.gateway.ConnectPublic(ctx, app, uint16(port))
 }
 
+// dialUDP is dialPort for a flow of a public UDP port.
+func (a *Agent) dialUDP(ctx context.Context, node cluster.NodeID, app cluster.AppName, port int) (udp.Conn, error) {
+	if node != a.config.Node().ID {
+		return a.tunnelDialer.PublicUDP(ctx, node, app, uint16(port))
+	}
+	if a.gateway == nil {
+		return nil, engine.ErrNoApps
+	}
+	return a.gateway.ConnectUDP(ctx, gateway.PublicUDPCall(app, uint16(port)))
+}
+
 // called returns the apps that scale to zero and were used through links or public ports since the last call.
 func (a *Agent) called() (apps []cluster.AppName) {
 	if a.gateway != nil {
@@ -143,7 +156,7 @@ func (a *Agent) routerConfig() router.Config {
 		HTTP: r.HTTP, HTTPS: r.HTTPS, HTTPSPort: r.HTTPSPort, HTTP3: r.HTTP3, Listen: r.Listen,
 		Trusted: r.Trusted, PlainLoopback: r.PlainLoopback,
 		Node: c.Node().ID, Zone: c.Zone, Dir: filepath.Join(c.Dir, "router"), Certificates: a.certificates,
-		Dial: a.dialUpstream, DialPort: a.dialPort, Probe: a.tunnelDialer.Probe, Logger: c.Logger,
+		Dial: a.dialUpstream, DialPort: a.dialPort, DialUDP: a.dialUDP, Probe: a.tunnelDialer.Probe, Logger: c.Logger,
 		Limits:     router.LimitsFor(memory, files.Cur),
 		CacheBytes: router.CacheFor(memory), CacheDiskBytes: router.CacheDiskFor(c.Dir),
 	}

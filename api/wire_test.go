@@ -229,6 +229,10 @@ func TestClientReachesEveryService(t *testing.T) {
 		"OpenPort blog 2222 22 [::/0]": func() error {
 			return second(c.OpenPort(ctx, "blog", 2222, OpenPort{Target: 22, Allow: []string{"::/0"}}))
 		},
+		"OpenUDPPort blog 53 5353 [::/0]": func() error {
+			return second(c.OpenUDPPort(ctx, "blog", 53, OpenPort{Target: 5353, Allow: []string{"::/0"}}))
+		},
+		"CloseUDPPort blog 53":       func() error { return c.CloseUDPPort(ctx, "blog", 53) },
 		"ClosePort blog 2222":        func() error { return c.ClosePort(ctx, "blog", 2222) },
 		"RemoveDomain blog a.b":      func() error { return c.RemoveDomain(ctx, "blog", "a.b") },
 		"Volumes ":                   func() error { return second(c.Volumes(ctx, "")) },

@@ -72,7 +72,7 @@ type App struct {
 	Reviews *Reviews `json:"reviews,omitempty"`
 	// Project is nil unless a Compose file declares the app.
 	Project *ProjectMember `json:"project,omitempty"`
-	// Ports are the app's public TCP ports, sorted.
+	// Ports are the app's public ports, sorted by protocol and number.
 	Ports []PublicPort `json:"ports,omitempty"`
 	// Generation is incremented by each restart of a process type. Allocations of a lower generation are replaced one
 	// surge at a time.

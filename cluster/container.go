@@ -193,6 +193,9 @@ func ValidateExtraHost(entry string) error {
 
 // NodeLevel returns the lowest feature level of a node that can run p.
 func (p Process) NodeLevel() int {
+	if p.Check.Kind == CheckUDP {
+		return LevelRouting
+	}
 	if c := p.Container; c != nil && len(c.ReadOnlyMounts)+len(c.SeededMounts) > 0 {
 		return LevelMountOptions
 	}

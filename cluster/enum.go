@@ -179,9 +179,11 @@ const (
 	CheckCommand
 	// CheckImage is the image's HEALTHCHECK. Without one it is CheckTCP, or CheckNone if the process has no port.
 	CheckImage
+	// CheckUDP passes while the container has a UDP socket on $PORT. It needs LevelRouting.
+	CheckUDP
 )
 
-var checkKindNames = []string{"none", "tcp", "http", "command", "image"}
+var checkKindNames = []string{"none", "tcp", "http", "command", "image", "udp"}
 
 func (s CheckKind) String() string               { return enumName(checkKindNames, s) }
 func (s CheckKind) MarshalText() ([]byte, error) { return []byte(s.String()), nil }

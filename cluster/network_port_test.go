@@ -11,14 +11,15 @@ func FuzzParsePortMapping(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		public, target, err := ParsePortMapping(text)
+		port, err := ParsePortMapping(text)
+		public, target := port.Public, port.Target
 		if err != nil {
 			return
 		}
 		if ValidatePort(public) != nil || target != 0 && ValidatePort(target) != nil {
 			t.Fatalf("%q gives %d and %d", text, public, target)
 		}
-		if p, q, err := ParsePortMapping(fmt.Sprintf("%d:%d", public, target)); target != 0 && (err != nil || p != public || q != target) {
+		if p, err := ParsePortMapping(fmt.Sprintf("%d:%d/%s", public, target, port.Protocol())); target != 0 && (err != nil || !p.Equal(port)) {
 			t.Fatalf("%q does not survive printing", text)
 		}
 	})

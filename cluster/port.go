@@ -10,27 +10,55 @@ import (
 	"paas/cluster/radix"
 )
 
-// PublicPort is a TCP port on which the routers accept connections for an app.
+// PublicPort is a TCP or UDP port on which the routers listen for an app.
 type PublicPort struct {
-	// Public is unique in the cluster. Target is the port in the container.
+	// Public is unique in the cluster for each protocol. Target is the port in the container.
 	Public int `json:"public"`
 	Target int `json:"target"`
 	// Allow lists the addresses and CIDR ranges of the clients, and is never empty.
 	Allow []string `json:"allow"`
+	// UDP is set for a UDP port, which needs LevelRouting.
+	UDP bool `json:"udp,omitempty"`
 }
+
+// Protocol returns "tcp" or "udp".
+func (p PublicPort) Protocol() string {
+	if p.UDP {
+		return "udp"
+	}
+	return "tcp"
+}
+
+// Name identifies p as commands do: "2222" for TCP, and "53/udp".
+func (p PublicPort) Name() string { return strconv.Itoa(p.Public) + p.suffix() }
+
+// Title names p in a sentence, as in "UDP port 53".
+func (p PublicPort) Title() string {
+	return strings.ToUpper(p.Protocol()) + " port " + strconv.Itoa(p.Public)
+}
+
+func (p PublicPort) suffix() string {
+	if p.UDP {
+		return "/udp"
+	}
+	return ""
+}
+
+// SameName reports whether p and q have the same public number and protocol.
+func (p PublicPort) SameName(q PublicPort) bool { return p.Public == q.Public && p.UDP == q.UDP }
 
 // MaxPublicPorts limits the public ports of one app.
 const MaxPublicPorts = 100
 
 // Equal reports whether p and q are the same.
 func (p PublicPort) Equal(q PublicPort) bool {
-	return p.Public == q.Public && p.Target == q.Target && slices.Equal(p.Allow, q.Allow)
+	return p.SameName(q) && p.Target == q.Target && slices.Equal(p.Allow, q.Allow)
 }
 
 // SamePorts reports whether two normalized lists are the same.
 func SamePorts(a, b []PublicPort) bool { return slices.EqualFunc(a, b, PublicPort.Equal) }
 
-// ValidatePort checks that n is a TCP port.
+// ValidatePort checks that n is a port number.
 func ValidatePort(n int) error {
 	if n < 1 || n > 65535 {
 		return Invalid("port", "port %d is not valid", n).Because("a port is a number from 1 to 65535")
@@ -38,7 +66,7 @@ func ValidatePort(n int) error {
 	return nil
 }
 
-// ReservedPort returns the reason why no app may have a public port, or "".
+// ReservedPort returns the reason why no app may have a public TCP port, or "".
 func ReservedPort(port int) string {
 	switch port {
 	case 22:
@@ -55,23 +83,41 @@ func ReservedPort(port int) string {
 	return ""
 }
 
-// PortRefused returns the error for a public port that is needed for something else.
-func PortRefused(p PublicPort, why string) *Error {
-	return Conflict("port_reserved", "port %d cannot be opened", p.Public).Because("%s", why).
-		WithHint("choose another public port, as in " + strconv.Itoa(10000+p.Public%10000) + ":" + strconv.Itoa(p.Target))
+// reserved is ReservedPort for either protocol. UDP port 53 is free, because routers leave loopback to the host there.
+func (p PublicPort) reserved() string {
+	switch {
+	case !p.UDP, p.Public == 7443:
+		return ReservedPort(p.Public)
+	case p.Public == 68, p.Public == 546:
+		return "the nodes need it for DHCP"
+	case p.Public == 443:
+		return "the routers need it for HTTP/3"
+	}
+	return ""
 }
 
-// ParsePortMapping parses "PUBLIC:TARGET", or "PUBLIC" with a target of 0.
-func ParsePortMapping(text string) (public, target int, err error) {
+// PortRefused returns the error for a public port that is needed for something else.
+func PortRefused(p PublicPort, why string) *Error {
+	return Conflict("port_reserved", "port %s cannot be opened", p.Name()).Because("%s", why).
+		WithHint("choose another public port, as in " + strconv.Itoa(10000+p.Public%10000) + ":" + strconv.Itoa(p.Target) + p.suffix())
+}
+
+// ParsePortMapping parses "PUBLIC:TARGET", or "PUBLIC" with a target of 0. Either may end with "/tcp" or "/udp".
+func ParsePortMapping(text string) (PublicPort, error) {
+	numbers, udp := strings.CutSuffix(text, "/udp")
+	if !udp {
+		numbers = strings.TrimSuffix(text, "/tcp")
+	}
 	var ports [2]int
-	for i, word := range strings.SplitN(text, ":", 2) {
+	for i, word := range strings.SplitN(numbers, ":", 2) {
 		n, err := strconv.ParseUint(word, 10, 16)
 		if ports[i] = int(n); err != nil || n == 0 {
-			return 0, 0, Invalid("port", "port %s is not valid", Quote(text)).
-				Because("it must be PORT or PUBLIC:TARGET, with TCP ports from 1 to 65535").WithHint("for example: 2222:22")
+			return PublicPort{}, Invalid("port", "port %s is not valid", Quote(text)).
+				Because("it must be PORT or PUBLIC:TARGET, with numbers from 1 to 65535, and may end with /tcp or /udp").
+				WithHint("for example: 2222:22 or 51820/udp")
 		}
 	}
-	return ports[0], ports[1], nil
+	return PublicPort{Public: ports[0], Target: ports[1], UDP: udp}, nil
 }
 
 // NormalizePorts validates ports, and returns a sorted copy in which each Allow has sorted, canonical CIDR ranges.
@@ -85,32 +131,38 @@ func NormalizePorts(ports []PublicPort) ([]PublicPort, error) {
 		if err != nil {
 			return nil, err
 		}
-		if why := ReservedPort(p.Public); why != "" {
+		if why := p.reserved(); why != "" {
 			return nil, PortRefused(p, why)
 		}
-		if slices.ContainsFunc(all, func(q PublicPort) bool { return q.Public == p.Public }) {
-			return nil, Invalid("port", "public port %d is listed twice", p.Public)
+		if slices.ContainsFunc(all, p.SameName) {
+			return nil, Invalid("port", "public port %s is listed twice", p.Name())
 		}
 		if p.Allow, err = p.normalizedAllow(); err != nil {
 			return nil, err
 		}
 		all = append(all, p)
 	}
-	slices.SortFunc(all, func(a, b PublicPort) int { return a.Public - b.Public })
+	slices.SortFunc(all, func(a, b PublicPort) int { return cmp.Or(cmp.Compare(a.Protocol(), b.Protocol()), a.Public-b.Public) })
 	return all, nil
 }
 
 func (p PublicPort) normalizedAllow() ([]string, error) {
 	if len(p.Allow) == 0 || len(p.Allow) > maxPrefixes {
-		return nil, Invalid("allow", "port %d cannot be opened", p.Public).
+		return nil, Invalid("allow", "port %s cannot be opened", p.Name()).
 			Because("it needs 1 to %d allowed addresses or CIDR ranges, and has %d", maxPrefixes, len(p.Allow)).
 			WithHint("allow a range such as 192.0.2.0/24, or everybody with 0.0.0.0/0 and ::/0")
 	}
 	return ParsePrefixes("allow", p.Allow)
 }
 
-// PublicCaller returns the name under which routers connect to a container's port. No app can have that name.
+// PublicCaller returns the name under which routers connect to a container's TCP port. No app can have that name.
 func PublicCaller(target int) AppName { return AppName(":" + strconv.Itoa(target)) }
+
+// Caller is PublicCaller for the target and the protocol of p.
+func (p PublicPort) Caller() AppName { return PublicCaller(p.Target) + AppName(p.suffix()) }
+
+// IsPublicCaller reports whether n stands for the routers.
+func (n AppName) IsPublicCaller() bool { return strings.HasPrefix(string(n), ":") }
 
 // PortRoute sends the connections of a public port to the replicas of an app.
 type PortRoute struct {
@@ -136,6 +188,21 @@ type PortNode struct {
 func (r PortRoute) Equal(q PortRoute) bool {
 	return r.PublicPort.Equal(q.PublicPort) && r.App == q.App && slices.Equal(r.Nodes, q.Nodes) &&
 		r.Database == q.Database && r.Sleeps == q.Sleeps
+}
+
+func comparePortRoutes(a, b PortRoute) int {
+	return cmp.Or(a.Public-b.Public, cmp.Compare(a.App, b.App))
+}
+
+// AddPorts appends each route to the list for its protocol.
+func (t *RouteTable) AddPorts(routes []PortRoute) {
+	for _, r := range routes {
+		if r.UDP {
+			t.UDPPorts = append(t.UDPPorts, r)
+		} else {
+			t.Ports = append(t.Ports, r)
+		}
+	}
 }
 
 // portRoutes returns the routes of the public ports of a, which may be nil.

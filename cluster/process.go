@@ -135,8 +135,10 @@ func (c Check) Equal(o Check) bool {
 		c.Timeout == o.Timeout && c.Failures == o.Failures && slices.Equal(c.Command, o.Command)
 }
 
-// NeedsPort reports whether c connects to the process's port.
-func (c Check) NeedsPort() bool { return c.Kind == CheckTCP || c.Kind == CheckHTTP }
+// NeedsPort reports whether c tests the process's port.
+func (c Check) NeedsPort() bool {
+	return c.Kind == CheckTCP || c.Kind == CheckHTTP || c.Kind == CheckUDP
+}
 
 // Defaults of a process. Heroku's: 60 s to boot (R10), 30 s from SIGTERM to
 // SIGKILL (R12). Port 8080 is Fly's and most images'.

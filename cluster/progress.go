@@ -159,9 +159,12 @@ func ListeningAdvice(text string) string {
 	_, list, _ := strings.Cut(rest, insteadOn)
 	list, _, _ = strings.Cut(list, ")")
 	for at := range strings.SplitSeq(list, ", ") {
-		if at == onlyInside+port {
+		if strings.TrimSuffix(at, "/udp") == onlyInside+port {
 			return "listen on 0.0.0.0:$PORT, not on localhost"
 		}
+	}
+	if number, udp := strings.CutSuffix(list, "/udp"); udp && !strings.ContainsAny(list, ",:") {
+		return `if it serves only UDP, set in paas.toml: [process.web] port = ` + number + ` and check = { kind = "udp" }`
 	}
 	if list != "" && !strings.Contains(list, ",") && !strings.HasPrefix(list, onlyInside) {
 		return fmt.Sprintf("listen on $PORT, which is %s, or set in paas.toml: [process.web] port = %s", port, list)

@@ -120,13 +120,22 @@ type Owned struct {
 	// Domains are identified by Domain.HostPath.
 	Domains []string `json:"domains,omitempty"`
 	// Links are identified by Link.Host, which survives a rename.
-	Links []Hostname `json:"links,omitempty"`
-	Ports []int      `json:"ports,omitempty"`
+	Links    []Hostname `json:"links,omitempty"`
+	Ports    []int      `json:"ports,omitempty"`
+	UDPPorts []int      `json:"udp_ports,omitempty"`
 	// Mounts are the paths at which the app mounts volumes. Volumes are the app's own volumes, which other services
 	// find by name. A volume stays in the list when it leaves the file, because its data stays too.
 	Mounts    []string      `json:"mounts,omitempty"`
 	Volumes   []VolumeName  `json:"volumes,omitempty"`
 	Autoscale []ProcessType `json:"autoscale,omitempty"`
+}
+
+// HasPort reports whether the file has opened p.
+func (o Owned) HasPort(p PublicPort) bool {
+	if p.UDP {
+		return slices.Contains(o.UDPPorts, p.Public)
+	}
+	return slices.Contains(o.Ports, p.Public)
 }
 
 // Validate checks the names of m.

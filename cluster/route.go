@@ -120,6 +120,8 @@ type RouteTable struct {
 	Pages map[AppName]string `json:"pages,omitempty"`
 	// Ports is sorted by public port.
 	Ports []PortRoute `json:"ports,omitempty"`
+	// UDPPorts is a list of its own, so that an older router ignores them and does not open them for TCP.
+	UDPPorts []PortRoute `json:"udp_ports,omitempty"`
 }
 
 // Route sends one host name to an app's web replicas. A wildcard stands for the names one
@@ -197,8 +199,9 @@ type RouterStatus struct {
 	// Waiting are the apps of which the router holds requests until a replica serves,
 	// sorted.
 	Waiting []AppName `json:"waiting,omitempty"`
-	// Unbound has the reason for each public port on which the router cannot listen.
-	Unbound map[int]string `json:"unbound,omitempty"`
+	// Unbound and UnboundUDP have the reason for each public port on which the router cannot listen.
+	Unbound    map[int]string `json:"unbound,omitempty"`
+	UnboundUDP map[int]string `json:"unbound_udp,omitempty"`
 }
 
 // Routes computes the route table of this state.
@@ -223,7 +226,8 @@ func (s *State) Routes() *RouteTable {
 
 // Add appends the routes of an app. Call Sort after the last one.
 func (t *RouteTable) Add(r *AppRoutes) {
-	t.Routes, t.Ports = append(t.Routes, r.Routes...), append(t.Ports, r.Ports...)
+	t.Routes = append(t.Routes, r.Routes...)
+	t.AddPorts(r.Ports)
 	if r.Page == "" {
 		return
 	}
@@ -238,7 +242,8 @@ func (t *RouteTable) Sort() {
 	slices.SortFunc(t.Routes, func(a, b Route) int {
 		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Path, b.Path), cmp.Compare(a.App, b.App))
 	})
-	slices.SortFunc(t.Ports, func(a, b PortRoute) int { return cmp.Or(a.Public-b.Public, cmp.Compare(a.App, b.App)) })
+	slices.SortFunc(t.Ports, comparePortRoutes)
+	slices.SortFunc(t.UDPPorts, comparePortRoutes)
 }
 
 // AppRoutes is one app's part of a RouteTable. The App of the cluster's own domain is "".

@@ -20,6 +20,7 @@
 //	cache     decides which responses are cacheable, and stores them
 //	upstream  balancing, connections to replicas, ejection
 //	tcp       public TCP ports
+//	udp       public UDP ports, and the flows of links
 //	certs     obtains and serves certificates
 //	statedir  the files that survive a restart
 //

@@ -22,6 +22,7 @@ import (
 	"paas/router/socket"
 	"paas/router/statedir"
 	"paas/router/tcp"
+	"paas/router/udp"
 	"paas/router/upstream"
 	"paas/router/wire"
 	"paas/wait"
@@ -53,6 +54,8 @@ type Config struct {
 	Dial func(ctx context.Context, u cluster.Upstream) (net.Conn, error)
 	// DialPort connects the clients of public TCP ports to replicas; nil refuses them.
 	DialPort tcp.DialFunc
+	// DialUDP is the same for public UDP ports.
+	DialUDP udp.DialFunc
 	// Probe connects to another host such that each byte comes back; nil: other
 	// hosts are not watched, and judged by their replicas only.
 	Probe func(ctx context.Context, node cluster.NodeID) (net.Conn, error)
@@ -89,6 +92,7 @@ type Router struct {
 	passwords     *identity.Passwords
 	cache         *responseCache
 	ports         *tcp.Proxy
+	udpPorts      *udp.Proxy
 
 	proxies atomic.Pointer[proxyTrust] // never nil
 	table   atomic.Pointer[table]      // never nil
@@ -166,25 +170,9 @@ func newRouter(c Config) *Router {
 		Addrs: func() (net.Addr, net.Addr) { return r.HTTPAddr(), r.HTTPSAddr() },
 	})
 	r.cache, r.ports = newResponseCache(&r.config, r.log), r.newPorts()
+	r.udpPorts = r.newUDPPorts()
 	return r
 }
-
-// newPorts returns the proxy for public TCP ports, which listens on the same IP address as HTTPS.
-func (r *Router) newPorts() *tcp.Proxy {
-	host, _, _ := net.SplitHostPort(r.config.HTTPS) // New fails on a bad address
-	dial := r.config.DialPort
-	if dial == nil {
-		dial = func(context.Context, cluster.NodeID, cluster.AppName, int) (net.Conn, error) {
-			return nil, errors.ErrUnsupported
-		}
-	}
-	return tcp.New(tcp.Config{Host: host, Node: r.config.Node, Zone: r.config.Zone, Dial: dial,
-		MaxConns: 2 * r.limits.InFlight, // one app gets half
-		Changed:  func() { wait.Notify(r.changed) }, Logger: r.log})
-}
-
-// Called returns the apps that scale to zero and had a connection to a public TCP port since the last call.
-func (r *Router) Called() []cluster.AppName { return r.ports.Called() }
 
 // Run serves until ctx ends. It returns when every request was answered or cut
 // and all that it started has ended.
@@ -196,6 +184,7 @@ func (r *Router) Run(ctx context.Context) error {
 	g.Go(func() error { return r.runDiskCache(ctx) })
 	g.Go(func() error { return r.replicas.Run(ctx) })
 	g.Go(func() error { return r.ports.Run(ctx) })
+	g.Go(func() error { return r.udpPorts.Run(ctx) })
 	g.Go(func() error { return r.serve(ctx, r.plain, r.secure) })
 	err := g.Wait()
 	r.replicas.CloseIdle()

@@ -153,7 +153,7 @@ func (r *Router) Status() cluster.RouterStatus {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	t := r.table.Load()
-	s := cluster.RouterStatus{Node: r.config.Node, Index: t.source.Index, Unbound: r.ports.Unbound()}
+	s := cluster.RouterStatus{Node: r.config.Node, Index: t.source.Index, Unbound: r.ports.Unbound(), UnboundUDP: r.udpPorts.Unbound()}
 	now := time.Now()
 	for u := range r.replicas.RetiredOrSilent() {
 		if since, mute := u.Silent(now); mute {

@@ -68,7 +68,7 @@ func (r *Router) install(s routeset.Set) {
 	}
 	r.endRestartsLocked(dropped)
 	if portsChanged {
-		r.ports.SetRoutes(slices.Concat(slices.Collect(maps.Values(r.usage.ports))...))
+		r.setPortRoutes(slices.Concat(slices.Collect(maps.Values(r.usage.ports))...))
 	}
 	close(r.table.Swap(&next).replaced)
 	r.releaseLocked(dropped)

@@ -101,6 +101,7 @@ var bodies = map[string]string{
 	"get-device-token":  `{"secret":"hunter2"}`,
 	"allow-device":      `{}`,
 	"add-domain":        `{"host":"other.example.com","redirect":"blog.localhost","port":0,"path":"","strip":false,"redirect_url":""}`,
+	"open-udp-port":     `{"target":22,"allow":["192.0.2.0/24"]}`,
 	"open-port":         `{"target":22,"allow":["192.0.2.0/24"]}`,
 	"rollback":          sampleRetry,
 	"backup":            `{"passphrase":"correct horse","images":true}`,
@@ -249,7 +250,7 @@ func tamed(a *attack) string {
 		return "images may be named so"
 	case (key == "change-config body.unset" || key == "restart body.types" || key == "stop body.types") && a.value == "json []", key == "change-config body.set" && a.value == "json {}":
 		return "documented as none"
-	case (key == "open-port body.target" || key == "add-domain body.port") && a.value == "json 0":
+	case (key == "open-port body.target" || key == "open-udp-port body.target" || key == "add-domain body.port") && a.value == "json 0":
 		return "documented as the default"
 	case key == "add-domain body.path" && isText && (cluster.Domain{Path: text}).ValidatePath() == nil:
 		return "it is a valid path, or none"

@@ -169,6 +169,9 @@ func (m *model) observeApps() error {
 		}
 		if app.Child == nil {
 			m.facts[label+" URL"], m.facts[label+" jobs"] = app.URL, app.Jobs["report"].Schedule
+			for _, p := range app.Ports {
+				m.facts[label+" "+p.Title()] = fmt.Sprint(p.Target, p.Allow)
+			}
 			m.facts[label+" build settings"] = fmt.Sprintf("%+v", app.OwnBuildSettings())
 			m.facts[label+" visitors"] = fmt.Sprint("closed: ", m.closed(app.Name))
 		}

@@ -37,6 +37,8 @@ func modelOperations() map[string]modelOperation {
 		"promote":        {1, onApp((*model).promote)},
 		"link":           {2, onApp((*model).link)},
 		"link and crash": {1, onApp((*model).linkAndCrash)},
+		"open a port":    {1, onApp((*model).openPort)},
+		"close a port":   {1, onApp((*model).closePort)},
 		"unlink":         {1, onApp((*model).unlink)},
 
 		"deploy in a task":      {1, onApp((*model).deployInTask)},

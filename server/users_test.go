@@ -229,8 +229,8 @@ developer app: apply-service promote set-reviews remove-reviews deploy-review ap
 developer app: adjust-process start-run stop-run run-job set-job remove-job copy connect link unlink scale-service
 developer app: reveal-service-url rotate-password change-standby upgrade-service back-up-volume copy-volume
 viewer app: list-backups list-ports
-developer app: close-port
-operator cluster: open-port
+developer app: close-port close-udp-port
+operator cluster: open-port open-udp-port
 viewer app: get-source
 developer app: set-source update-source check-source remove-source deploy-git
 none public: receive-hook

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"paas/api/mesh"
 	"paas/cluster"
 )
 
@@ -38,11 +39,24 @@ type activity struct {
 func (a *activity) call(app cluster.AppName, conn net.Conn) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.markLocked(app)
+	a.open[socketKey(conn.LocalAddr())+" "+socketKey(conn.RemoteAddr())] = app
+}
+
+// use records a datagram for the target of a link.
+func (a *activity) use(link mesh.Link) {
+	if link.Sleeps {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.markLocked(link.To)
+	}
+}
+
+func (a *activity) markLocked(app cluster.AppName) {
 	if a.called == nil {
 		a.called, a.open = map[cluster.AppName]bool{}, map[string]cluster.AppName{}
 	}
 	a.called[app] = true
-	a.open[socketKey(conn.LocalAddr())+" "+socketKey(conn.RemoteAddr())] = app
 }
 
 // Called returns the apps that scale to zero and had a connection since the last call. An app with a long-lived

@@ -14,15 +14,25 @@ import (
 // callers caches which container has which address. Docker reassigns an address only when a container starts, so each
 // start clears the cache.
 type callers struct {
-	mu       sync.Mutex
-	known    map[netip.Addr]engine.Container
-	starting int                        // starts in progress
-	changes  uint64                     // counts the beginnings and ends of starts
-	oneOffs  map[string]mesh.Assignment // of one-off commands with links, by container
+	mu        sync.Mutex
+	known     map[netip.Addr]engine.Container
+	starting  int                            // starts in progress
+	changes   uint64                         // counts the beginnings and ends of starts
+	oneOffs   map[string]mesh.Assignment     // of one-off commands with links, by container
+	occupants map[netip.Addr]func() occupant // see occupantOf
 }
 
 // caller returns the assignment of the container at an address.
 func (g *Gateway) caller(ctx context.Context, from netip.Addr) (mesh.Assignment, error) {
+	container, err := g.containerAt(ctx, from)
+	if err != nil {
+		return mesh.Assignment{}, err
+	}
+	return g.assignmentOf(container.ID, container.Allocation), nil
+}
+
+// containerAt returns the container that has an address.
+func (g *Gateway) containerAt(ctx context.Context, from netip.Addr) (engine.Container, error) {
 	c := &g.callers
 	c.mu.Lock()
 	container, known := c.known[from]
@@ -31,21 +41,27 @@ func (g *Gateway) caller(ctx context.Context, from netip.Addr) (mesh.Assignment,
 	if !known {
 		var err error
 		if container, err = g.config.Network.At(ctx, from); err != nil {
-			return mesh.Assignment{}, fmt.Errorf("find the container at %s: %w", from, err)
+			return engine.Container{}, fmt.Errorf("find the container at %s: %w", from, err)
 		}
 	}
 	c.mu.Lock()
 	if c.starting == 0 && c.changes == before {
 		c.known[from] = container
 	}
-	oneOff := c.oneOffs[container.ID]
 	c.mu.Unlock()
+	return container, nil
+}
+
+// assignmentOf returns the assignment of a replica or a one-off command, or the zero value.
+func (g *Gateway) assignmentOf(container string, allocation cluster.AllocationID) mesh.Assignment {
 	for _, a := range g.config.Assignments() {
-		if a.ID == container.Allocation {
-			return a, nil
+		if a.ID == allocation {
+			return a
 		}
 	}
-	return oneOff, nil
+	g.callers.mu.Lock()
+	defer g.callers.mu.Unlock()
+	return g.callers.oneOffs[container]
 }
 
 // noteStarts counts starts that begin (1) or end (-1).
@@ -55,6 +71,7 @@ func (c *callers) noteStarts(n int) {
 	c.starting += n
 	c.changes++
 	clear(c.known)
+	clear(c.occupants)
 }
 
 // Watch wraps containers so that the gateway learns of their creation, start and removal. All containers of the host

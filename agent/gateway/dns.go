@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"errors"
 	"net"
 	"net/netip"
 	"slices"
@@ -54,26 +53,18 @@ func (g *Gateway) containerResolvers() []string {
 	return all
 }
 
-// serveDNSPackets serves DNS over UDP until the port is closed.
-func (g *Gateway) serveDNSPackets(ctx context.Context, p ports, work *sync.WaitGroup) {
-	packet := make([]byte, dns.DefaultMsgSize)
-	for {
-		n, client, err := p.udp.ReadFromUDPAddrPort(packet)
-		if errors.Is(err, net.ErrClosed) {
-			return
-		}
-		question, from := new(dns.Msg), client.Addr().Unmap()
-		if err != nil || !p.network.Contains(from) || question.Unpack(packet[:n]) != nil ||
-			!g.busy.Enter(flow{from, cluster.LinkResolver()}, maxBusy) {
-			continue
-		}
-		work.Go(func() {
-			defer g.busy.Leave(flow{from, cluster.LinkResolver()})
-			if answer, err := g.resolve(ctx, "udp", question, from).Pack(); err == nil {
-				_, _ = p.udp.WriteToUDPAddrPort(answer, client) // the client retries
-			}
-		})
+// serveDNSPacket responds to a DNS query over UDP in the background. It does not keep packet.
+func (g *Gateway) serveDNSPacket(ctx context.Context, socket *net.UDPConn, client netip.AddrPort, packet []byte, work *sync.WaitGroup) {
+	question, from := new(dns.Msg), client.Addr()
+	if len(packet) > dns.DefaultMsgSize || question.Unpack(packet) != nil || !g.busy.Enter(flow{from, cluster.LinkResolver()}, maxBusy) {
+		return
 	}
+	work.Go(func() {
+		defer g.busy.Leave(flow{from, cluster.LinkResolver()})
+		if answer, err := g.resolve(ctx, "udp", question, from).Pack(); err == nil {
+			_, _ = socket.WriteToUDPAddrPort(answer, client) // the client retries
+		}
+	})
 }
 
 // serveDNSStream serves DNS over one TCP connection.

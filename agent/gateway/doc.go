@@ -9,6 +9,8 @@
 // copies the bytes. For a database on the same host the kernel forwards them instead (shortcuts.go), unless the
 // database has a standby.
 //
+// UDP takes the same way (udp_*.go), but the gateway copies the datagrams itself, and repeats its checks during a flow.
+//
 // Within a project, a link also has the target's aliases. A replica's own aliases resolve to its own address.
 //
 // The gateway opens no port until a container on its host has a link.

@@ -13,9 +13,11 @@ import (
 	"time"
 
 	"paas/agent/carrier"
+	"paas/agent/conntrack"
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/router/udp"
 	"paas/wait"
 )
 
@@ -38,13 +40,15 @@ type Config struct {
 	Healthy func(context.Context, cluster.AllocationID) (netip.AddrPort, bool)
 	// Call requests a connection from another host's gateway, which handles it with Connect and Accept.
 	Call func(context.Context, cluster.NodeID, Call) (*tls.Conn, error)
+	// CallUDP requests a flow from another host's gateway, which handles it with ConnectUDP.
+	CallUDP func(context.Context, cluster.NodeID, Call) (udp.Conn, error)
 	// Resolvers returns the host's name servers.
 	Resolvers func() []netip.AddrPort
 	// Carry takes over two open sockets.
 	Carry func(o carrier.Order, container, other *net.TCPConn) error
 	// Cut resets the carried connections of a route.
 	Cut func(route string)
-	// MaxConnsPerApp limits the open connections of one app on this host.
+	// MaxConnsPerApp limits the open connections of one app on this host, and the UDP flows of all containers.
 	MaxConnsPerApp int
 	Logger         *slog.Logger
 }
@@ -76,7 +80,8 @@ type Gateway struct {
 // New returns a Gateway. It starts nothing.
 func New(c Config) *Gateway {
 	return &Gateway{config: c, opens: make(chan chan<- error), started: make(chan struct{}, 1),
-		callers: callers{known: map[netip.Addr]engine.Container{}, oneOffs: map[string]mesh.Assignment{}}}
+		callers: callers{known: map[netip.Addr]engine.Container{}, oneOffs: map[string]mesh.Assignment{},
+			occupants: map[netip.Addr]func() occupant{}}}
 }
 
 // ports are the gateway's sockets on one network.
@@ -153,6 +158,10 @@ func (g *Gateway) listen(ctx context.Context, p *ports, work *sync.WaitGroup) er
 	if err == nil {
 		err = g.config.Redirect(uint16(p.tcp.Addr().(*net.TCPAddr).Port), uint16(p.udp.LocalAddr().(*net.UDPAddr).Port))
 	}
+	var tracked *conntrack.Client
+	if err == nil {
+		tracked, err = conntrack.Open()
+	}
 	if err != nil {
 		p.close()
 		return fmt.Errorf("open the link gateway (requires root and nftables): %w", err)
@@ -160,7 +169,7 @@ func (g *Gateway) listen(ctx context.Context, p *ports, work *sync.WaitGroup) er
 	p.network = network
 	open := *p
 	work.Go(func() { g.accept(ctx, open, work) })
-	work.Go(func() { g.serveDNSPackets(ctx, open, work) })
+	work.Go(func() { g.serveDatagrams(ctx, open, tracked, work) })
 	return nil
 }
 

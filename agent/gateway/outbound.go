@@ -28,6 +28,8 @@ const (
 	roundPause = 200 * time.Millisecond
 )
 
+var errNoLink = errors.New("the container has no such link")
+
 // forward connects a container's connection to the nearest healthy replica of the linked app.
 func (g *Gateway) forward(ctx context.Context, conn *net.TCPConn, from netip.Addr, to netip.AddrPort) error {
 	ctx, cancel := context.WithCancel(ctx)
@@ -42,7 +44,7 @@ func (g *Gateway) forward(ctx context.Context, conn *net.TCPConn, from netip.Add
 		}
 		i := slices.IndexFunc(caller.Links, func(l mesh.Link) bool { return l.Address() == to.Addr() })
 		if i < 0 {
-			return errors.New("the container has no such link")
+			return errNoLink
 		}
 		if g.isLocalService(caller.Links[i]) {
 			g.renewShortcuts(ctx) // for the container's next connections

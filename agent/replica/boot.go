@@ -39,7 +39,7 @@ func portOf(address string) int {
 func (r *replica) reportBoot(ctx context.Context, c cluster.Check, last error) {
 	reason := last.Error()
 	var answer *statusError
-	if listening := r.listening(r.pid); c.NeedsPort() && !errors.As(last, &answer) && !r.onPort(listening) {
+	if listening := r.listeningFor(c); c.NeedsPort() && !errors.As(last, &answer) && !r.onPort(listening) {
 		if port := r.exposed(ctx, listening); port != 0 {
 			r.log.Info("replica listens on another port, which its image exposes", "port", port)
 			r.elsewhere = port

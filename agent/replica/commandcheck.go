@@ -62,7 +62,7 @@ func (c *commandCheck) run(ctx context.Context, o cluster.Observation) error {
 	if c.passingSince.IsZero() {
 		c.passingSince = time.Now()
 	}
-	reachable := func(port string) bool { return !strings.HasPrefix(port, "localhost:") }
+	reachable := func(port string) bool { return isTCP(port) && !strings.HasPrefix(port, "localhost:") }
 	if time.Since(c.passingSince) < c.setup && !slices.ContainsFunc(c.r.listening(c.pid), reachable) {
 		return errSettingUp
 	}

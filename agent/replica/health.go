@@ -117,6 +117,9 @@ func (r *replica) proberFor(ctx context.Context, p cluster.Process) func(context
 	if p.Check.Kind == cluster.CheckCommand {
 		return r.newCommandCheck(ctx, p.Check).run
 	}
+	if pid := r.pid; p.Check.Kind == cluster.CheckUDP {
+		return func(context.Context, cluster.Observation) error { return checkUDP(r.listening(pid), p.Port) }
+	}
 	return func(ctx context.Context, o cluster.Observation) error {
 		a := r.assignment()
 		err := r.probeHosts(ctx, p, o.Address, a.Hosts)
@@ -265,7 +268,7 @@ func (r *replica) bootReason(c cluster.Check, last error) string {
 	if answer, ok := errors.AsType[*statusError](last); ok {
 		return fmt.Sprintf("%s for %gs", answer, limit.Seconds())
 	}
-	listening := r.listening(r.pid)
+	listening := r.listeningFor(c)
 	if c.Kind == cluster.CheckCommand && last == nil {
 		last = errors.New("its health check command did not finish")
 	}

@@ -17,6 +17,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/router/tcp"
+	"paas/router/udp"
 )
 
 const (
@@ -50,7 +51,8 @@ type Server struct {
 	slots     chan struct{}    // one for each open tunnel for requests
 	longLived chan struct{}    // the same for WebSockets and event streams, which must not displace requests
 	public    *tcp.Limiter     // of the tunnels for public ports, which must not displace HTTP or other apps
-	buffers   sync.Pool        // of *[]byte
+	flows     *udp.Table[*tls.Conn]
+	buffers   sync.Pool // of *[]byte
 	log       *slog.Logger
 
 	mu   sync.Mutex
@@ -64,7 +66,7 @@ type Config struct {
 	// Confirm returns an error unless the replica runs at the requested address.
 	Confirm func(context.Context, cluster.Upstream) error
 	Gateway *gateway.Gateway // serves links; nil on a node without apps
-	MaxOpen int              // limit on open tunnels for HTTP, and again for long-lived connections and for public ports
+	MaxOpen int              // limit on open tunnels for HTTP, and again for long-lived connections, public TCP ports and UDP
 	Logger  *slog.Logger
 }
 
@@ -74,6 +76,7 @@ func NewServer(c Config) *Server {
 		member: c.Member, confirm: c.Confirm, gateway: c.Gateway, slots: make(chan struct{}, c.MaxOpen), log: c.Logger,
 		longLived: make(chan struct{}, c.MaxOpen),
 		public:    tcp.NewLimiter(c.MaxOpen),
+		flows:     udp.NewTable[*tls.Conn](c.MaxOpen),
 		buffers:   sync.Pool{New: func() any { b := make([]byte, tunnelBuffer); return &b }},
 		open:      map[cluster.NodeID]map[*tls.Conn]context.CancelFunc{},
 	}
@@ -92,6 +95,10 @@ func (t *Server) Serve(ctx context.Context, conn *tls.Conn, peer mesh.Peer) {
 			_ = answer(conn, tunnelMalformed) // best effort
 		}
 		t.log.Debug("tunnel without a preface", "node", string(peer.ID), "err", err)
+		return
+	}
+	if p.Version == udpLinkVersion || p.Version == udpPublicVersion {
+		t.serveUDP(ctx, conn, p, peer)
 		return
 	}
 	if p.Version == linkVersion {
@@ -144,7 +151,7 @@ func (t *Server) enter(ctx context.Context, conn *tls.Conn, peer cluster.NodeID)
 // connect handles a preface. If it returns a connection, it has acquired a slot. Otherwise the status is the reason, or
 // tunnelOpen for a probe.
 func (t *Server) connect(ctx context.Context, p preface, peer mesh.Peer) (tunnelStatus, carrier.Conn) {
-	if m, ok := t.member(peer.ID); peer.Role != identity.RoleServer && !(ok && m.Router) {
+	if !t.mayRoute(peer) {
 		t.log.Warn("tunnel refused: the node has no router", "node", string(peer.ID))
 		return tunnelForbidden, nil
 	}
@@ -166,6 +173,12 @@ func (t *Server) connect(ctx context.Context, p preface, peer mesh.Peer) (tunnel
 		return tunnelRefused, nil
 	}
 	return tunnelOpen, conn
+}
+
+// mayRoute reports whether peer is a server or has a router.
+func (t *Server) mayRoute(peer mesh.Peer) bool {
+	m, ok := t.member(peer.ID)
+	return peer.Role == identity.RoleServer || ok && m.Router
 }
 
 // acquire counts the tunnel that p requests, and reports false if its limit is reached.

@@ -18,6 +18,8 @@ const (
 	linkVersion = 2
 	// publicVersion marks prefaces whose Link comes from a public port. Only its To and Port are used.
 	publicVersion = 3
+	// udpLinkVersion and udpPublicVersion are the same for a UDP flow. Older hosts refuse them.
+	udpLinkVersion, udpPublicVersion = 4, 5
 	// prefaceLimit bounds a preface: an ID, a name and an address.
 	prefaceLimit = 512
 )
@@ -69,7 +71,7 @@ func readPreface(r io.Reader) (preface, error) {
 }
 
 func (p preface) validate() error {
-	if (p.Version == linkVersion || p.Version == publicVersion) && p.Link != nil {
+	if p.Version >= linkVersion && p.Version <= udpPublicVersion && p.Link != nil {
 		return nil
 	}
 	if p.Version != tunnelVersion || p.Link != nil {

@@ -21,3 +21,8 @@ func (f *Fake) OpenPort(ctx context.Context, app cluster.AppName, port int, in a
 	info := &api.PortInfo{PublicPort: cluster.PublicPort{Public: port, Target: cmp.Or(in.Target, port), Allow: in.Allow}}
 	return info, f.record(ctx, "OpenPort", app, port, in.Target, in.Allow)
 }
+
+func (f *Fake) OpenUDPPort(ctx context.Context, app cluster.AppName, port int, in api.OpenPort) (*api.PortInfo, error) {
+	info := &api.PortInfo{PublicPort: cluster.PublicPort{Public: port, Target: cmp.Or(in.Target, port), Allow: in.Allow, UDP: true}}
+	return info, f.record(ctx, "OpenUDPPort", app, port, in.Target, in.Allow)
+}

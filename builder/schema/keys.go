@@ -196,8 +196,8 @@ func Check() []Key {
 	return []Key{
 		{Name: "kind", Field: "Kind", Type: String, Example: `"http"`,
 			Default: "http with a path, command with a command, else tcp",
-			Values:  []string{"http", "tcp", "command", "image", "none"}, Noun: "health check kind",
-			Doc: "The kind of health check. http and tcp need a port, and image is the image's HEALTHCHECK."},
+			Values:  []string{"http", "tcp", "udp", "command", "image", "none"}, Noun: "health check kind",
+			Doc: "The kind of health check. http, tcp and udp need a port, and image is the image's HEALTHCHECK."},
 		{Name: "command", Type: String, Example: `"bin/healthcheck"`, MaxBytes: MaxCommandBytes,
 			Doc: "A command that runs in the replica, and passes if it exits with 0."},
 		{Name: "path", Field: "Path", Type: String, Example: `"/healthz"`, Default: "/",

@@ -8,7 +8,7 @@ import (
 	"paas/cli/display"
 )
 
-// address returns an app's URL. A service of a project that serves none has its public TCP ports instead, or "private".
+// address returns an app's URL. A service of a project that serves none has its public ports instead, or "private".
 // It has "-" if it accepts no connections, or has no release that would tell.
 func address(a *api.AppInfo) string {
 	switch {
@@ -19,7 +19,7 @@ func address(a *api.AppInfo) string {
 	}
 	var ports []string
 	for _, p := range a.Ports {
-		ports = append(ports, fmt.Sprintf("tcp:%d", p.Public))
+		ports = append(ports, fmt.Sprintf("%s:%d", p.Protocol(), p.Public))
 	}
 	return cmp.Or(display.Join(ports), "private")
 }

@@ -37,7 +37,7 @@ func checkVerb() *command.Verb {
 		Flags: command.WaitFlags(
 			command.PortFlag(),
 			&cli.StringFlag{Name: "path", Usage: "`PATH`: path of an HTTP health check"},
-			&cli.StringFlag{Name: "kind", Usage: "`KIND`: http, tcp or none"},
+			&cli.StringFlag{Name: "kind", Usage: "`KIND`: http, tcp, udp or none"},
 			&cli.DurationFlag{Name: "boot", Usage: "`DURATION`: how long a new replica may take to pass, such as 2m", DefaultText: "unchanged"},
 			&cli.DurationFlag{Name: "interval", Usage: "`DURATION`: time between checks, such as 10s", DefaultText: "unchanged"},
 			&cli.DurationFlag{Name: "check-timeout", Usage: "`DURATION`: time limit of one check, such as 3s", DefaultText: "unchanged"},
@@ -80,7 +80,7 @@ func adjustCheck(ctx context.Context, in *command.Invocation) error {
 		Timeout: in.Duration("check-timeout"), Failures: in.Int("failures")}
 	if in.IsSet("kind") {
 		if c.Kind = new(cluster.CheckKind); c.Kind.UnmarshalText([]byte(in.String("kind"))) != nil {
-			return cluster.Invalid("process", "health check kind %s is unknown", plain.Quote(in.String("kind"))).WithHint("use http, tcp or none")
+			return cluster.Invalid("process", "health check kind %s is unknown", plain.Quote(in.String("kind"))).WithHint("use http, tcp, udp or none")
 		}
 	}
 	if err := cluster.ValidateCheckPath(c.Path); err != nil && in.IsSet("path") {

@@ -70,7 +70,7 @@ func FromTable(t *cluster.RouteTable) Set {
 			s.paths++
 		}
 	}
-	for _, p := range t.Ports {
+	for _, p := range slices.Concat(t.Ports, t.UDPPorts) {
 		r := of(p.App)
 		r.Ports = append(r.Ports, p)
 	}

@@ -33,7 +33,8 @@ type extension struct {
 	// Public is nil if the service's ports decide.
 	Public  *bool              `json:"public"`
 	Domains []domain           `json:"domains"`
-	TCP     []tcpPort          `json:"tcp"`
+	TCP     []publicPort       `json:"tcp"`
+	UDP     []publicPort       `json:"udp"`
 	Links   map[string]*string `json:"links"`
 	Managed *managed           `json:"managed"`
 	// Setup names the service that must succeed before visitors reach this one.
@@ -45,7 +46,7 @@ type extension struct {
 	settings map[string]any
 }
 
-const extensionKeys = "app code public domains tcp links managed setup processes"
+const extensionKeys = "app code public domains tcp udp links managed setup processes"
 
 // Some process keys of paas.toml have a counterpart in Compose, which an export uses. x-paas refuses composeOnlyKeys.
 const (
@@ -72,7 +73,7 @@ func (d *domain) UnmarshalJSON(data []byte) error {
 	return decodeJSON(data, (*fields)(d))
 }
 
-type tcpPort struct {
+type publicPort struct {
 	Port  json.RawMessage `json:"port"` // 5432 or "2222:22"
 	Allow []string        `json:"allow"`
 }

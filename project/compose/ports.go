@@ -136,7 +136,8 @@ func (s *service) readPortVariable() {
 
 // readPorts decides which ports are public.
 func (s *service) readPorts() {
-	s.readTCP()
+	s.readPublicPorts("tcp", s.ext.TCP)
+	s.readPublicPorts("udp", s.ext.UDP)
 	for _, r := range s.routes {
 		if r.service == s.name && r.port != 0 && !slices.Contains(s.public, r.port) {
 			s.public = append(s.public, r.port)
@@ -184,16 +185,19 @@ func (s *service) publishes(p types.ServicePortConfig) bool {
 	chosen := isHTTP || s.ext.settings["port"] == int(p.Target)
 	const webHint = "if it serves a website, write the port in the long syntax, with app_protocol: http"
 	switch {
-	case s.ext.Public != nil && !*s.ext.Public && p.Protocol != "udp":
-	case slices.ContainsFunc(s.out.Ports, func(o cluster.PublicPort) bool { return o.Target == int(p.Target) }) && p.Protocol != "udp":
+	case s.ext.Public != nil && !*s.ext.Public:
+	case slices.ContainsFunc(s.out.Ports, func(o cluster.PublicPort) bool { return o.Target == int(p.Target) && o.UDP == (p.Protocol == "udp") }):
+	case p.Protocol == "udp":
+		if !address.IsLoopback() && !among(tlsPorts, port) { // HTTP/3 is the router's job
+			s.notePrivateUDP(key, p)
+		}
 	case address.IsValid() && !address.IsUnspecified():
 		if isWebPort(port) && s.ext.Public == nil && len(s.ext.Domains) == 0 || !address.IsLoopback() {
 			s.note(key, "to serve it over HTTPS, add x-paas: {public: true}", "port %s stays private, because it is bound to %s", port, address)
 		}
-	case p.Protocol == "udp" && among(tlsPorts, port): // HTTP/3 is the router's job
 	case p.Protocol != "tcp" && p.Protocol != "":
 		if !slices.ContainsFunc(s.Refusals, func(n api.PlanNote) bool { return n.Service == s.name && n.Key == "ports" }) {
-			s.refuse(key, "remove it", "port %s/%s cannot be public: paas routes only HTTP and TCP", port, p.Protocol)
+			s.refuse(key, "remove it", "port %s/%s cannot be public: paas routes only HTTP, TCP and UDP", port, p.Protocol)
 		}
 	case among(tlsPorts, port) && !isHTTP, among(moreTLSPorts, port) && !chosen && !s.legacy():
 		s.note(key, "publish the service's plain HTTP port", "port %s stays private: the router terminates TLS", port)
@@ -243,15 +247,6 @@ func (s *service) readDomains() {
 	for _, port := range s.public[1:] {
 		if !slices.ContainsFunc(s.out.Domains, func(d api.AddDomain) bool { return d.Port == port }) {
 			s.out.Domains = append(s.out.Domains, api.AddDomain{Port: port})
-		}
-	}
-}
-
-func (s *service) readTCP() {
-	for _, p := range s.ext.TCP {
-		public, target, err := cluster.ParsePortMapping(scalar(p.Port))
-		if s.accept("x-paas.tcp:"+scalar(p.Port), err) {
-			s.out.Ports = append(s.out.Ports, cluster.PublicPort{Public: public, Target: cmp.Or(target, public), Allow: p.Allow})
 		}
 	}
 }

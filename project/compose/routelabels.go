@@ -58,8 +58,8 @@ func (s *service) labelRoutes() (all []labelRoute) {
 		case m == nil:
 		case m[1] == "http" && m[3] == "rule":
 			all = append(all, s.routerRoutes(l, "traefik.http.routers."+m[2])...)
-		case m[1] == "udp":
-			s.differs(l.place(), "remove it", "%.120s cannot be public: paas routes only HTTP and TCP", l.name)
+		case m[1] == "udp" && len(s.ext.UDP) == 0:
+			s.differs(l.place(), "open the port with x-paas.udp, or remove the label", "%.120s is a UDP route, and paas reads only HTTP routes", l.name)
 		case m[1] == "tcp" && m[3] == "rule" && len(s.ext.TCP) == 0:
 			s.differs(l.place(), "open the port with x-paas.tcp, or remove the label", "%.120s is a TCP route, and paas reads only HTTP routes", l.name)
 		}

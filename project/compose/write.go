@@ -144,7 +144,7 @@ func (x *writer) service(s api.ProjectService) *mapping {
 	}
 	m.set("environment", env).set("depends_on", x.dependencies(s))
 	x.network(s, m)
-	var domains, ports []any
+	var domains []any
 	for _, d := range s.Domains {
 		if d.Port == 0 && d.Redirect == "" {
 			domains = append(domains, d.Host)
@@ -155,10 +155,8 @@ func (x *writer) service(s api.ProjectService) *mapping {
 	for _, p := range s.Paths {
 		domains = append(domains, pathEntry(p))
 	}
-	for _, p := range s.Ports {
-		ports = append(ports, newMapping().put("port", fmt.Sprintf("%d:%d", p.Public, p.Target)).put("allow", p.Allow))
-	}
-	return m.put("x-paas", ext.set("links", links).set("domains", domains).set("tcp", ports))
+	return m.put("x-paas", ext.set("links", links).set("domains", domains).
+		set("tcp", writePublicPorts("tcp", s.Ports)).set("udp", writePublicPorts("udp", s.Ports)))
 }
 
 // pathEntry returns the entry of x-paas.domains for a path.

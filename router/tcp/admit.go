@@ -88,13 +88,14 @@ func (p *Proxy) allows(c *connection) bool {
 	r, ok := p.routes[c.port]
 	stale := r.Database && c.node != "" && len(r.Nodes) > 0 &&
 		!slices.ContainsFunc(r.Nodes, func(n cluster.PortNode) bool { return n.ID == c.node })
-	return ok && p.running && r.App == c.app && r.Target == c.target && !stale && r.allowed.contains(c.client)
+	return ok && p.running && r.App == c.app && r.Target == c.target && !stale && r.allowed.Contains(c.client)
 }
 
-// allowlist is a parsed PublicPort.Allow. An empty one admits nobody.
-type allowlist []netip.Prefix
+// Allowlist is a parsed PublicPort.Allow. An empty one admits nobody.
+type Allowlist []netip.Prefix
 
-func parseAllowlist(ranges []string) (list allowlist) {
+// ParseAllowlist parses CIDR ranges, and skips invalid ones.
+func ParseAllowlist(ranges []string) (list Allowlist) {
 	for _, text := range ranges {
 		if p, err := netip.ParsePrefix(text); err == nil { // the store has validated them
 			list = append(list, p)
@@ -103,7 +104,8 @@ func parseAllowlist(ranges []string) (list allowlist) {
 	return list
 }
 
-func (l allowlist) contains(client netip.Addr) bool {
+// Contains reports whether a client is allowed.
+func (l Allowlist) Contains(client netip.Addr) bool {
 	client = client.Unmap().WithZone("")
 	return slices.ContainsFunc(l, func(p netip.Prefix) bool { return p.Contains(client) })
 }

@@ -18,7 +18,7 @@ func TestAPublicPortIsClosedByDefault(t *testing.T) {
 		{[]string{"::/0"}, "192.0.2.1", false},
 		{[]string{"fe80::/10"}, "fe80::1%eth0", true},
 	} {
-		if got := parseAllowlist(c.allow).contains(netip.MustParseAddr(c.client)); got != c.want {
+		if got := ParseAllowlist(c.allow).Contains(netip.MustParseAddr(c.client)); got != c.want {
 			t.Errorf("%+v: got %t", c, got)
 		}
 	}

@@ -61,7 +61,7 @@ type Proxy struct {
 // portRoute is a route with its parsed allowlist.
 type portRoute struct {
 	cluster.PortRoute
-	allowed allowlist
+	allowed Allowlist
 }
 
 // New returns a Proxy. It listens only during Run.
@@ -97,7 +97,7 @@ func (p *Proxy) Run(ctx context.Context) error {
 func (p *Proxy) SetRoutes(routes []cluster.PortRoute) {
 	byPort := make(map[int]portRoute, len(routes))
 	for _, r := range routes {
-		byPort[r.Public] = portRoute{r, parseAllowlist(r.Allow)}
+		byPort[r.Public] = portRoute{r, ParseAllowlist(r.Allow)}
 	}
 	p.update(func() { p.routes = byPort })
 }

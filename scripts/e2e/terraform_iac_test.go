@@ -134,6 +134,12 @@ resource "paas_domain" "docs" {
   path  = "/docs/v1"
   strip = true
 }
+resource "paas_port" "dns" {
+  app      = paas_app.shop.name
+  port     = 25353
+  protocol = "udp"
+  allow    = ["192.0.2.7/32"]
+}
 resource "paas_user" "ada" {
   name = "ada@example.com"
   role = "viewer"
@@ -245,7 +251,7 @@ func (s *shop) renames() {
 
 func (s *shop) imports() {
 	before := s.app("market").Latest
-	ids := [][2]string{{"paas_service.db", "cache"}, {"paas_app.idle", "idle"}, {"paas_link.idle", "idle/cache"},
+	ids := [][2]string{{"paas_service.db", "cache"}, {"paas_app.idle", "idle"}, {"paas_link.idle", "idle/cache"}, {"paas_port.dns", "market/25353/udp"},
 		{"paas_domain.docs", "market/store.test/docs/v1"},
 		{"paas_domain.www", "market/www.store.test"}, {"paas_user.ada", "ada@example.com"}, {"paas_app.shop", "market"}}
 	for _, id := range ids {
@@ -291,7 +297,7 @@ func (s *shop) refusals(image string) {
 
 func (s *shop) destroy() {
 	s.must(s.home, "databases", "console", "cache", "--", "set", "answer", "42")
-	contains(s.t, "destroy", s.tofu(0, "destroy", "-auto-approve"), "8 destroyed", "of cache was kept")
+	contains(s.t, "destroy", s.tofu(0, "destroy", "-auto-approve"), "9 destroyed", "of cache was kept")
 	for _, list := range [][]string{{"apps"}, {"users"}} {
 		if out := s.must(s.home, append(list, "--json")...); strings.TrimSpace(out) != "[]" {
 			s.t.Errorf("paas %s after the destroy: %s", list, out)

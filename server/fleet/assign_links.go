@@ -110,7 +110,7 @@ func (a *Assigner) incomingLinks(name cluster.AppName) appLinks {
 		l.callerIDs = append(l.callerIDs, a.state.IdentityOf(caller))
 	}
 	for _, p := range app.Ports {
-		l.callers = append(l.callers, cluster.PublicCaller(p.Target))
+		l.callers = append(l.callers, p.Caller())
 	}
 	if len(l.callers) > 0 {
 		l.target = a.linkTarget(app)

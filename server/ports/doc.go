@@ -1,3 +1,3 @@
-// Package ports serves the API for public TCP ports. It changes App.Ports, and reports the routers that cannot listen.
+// Package ports serves the API for public ports. It changes App.Ports, and reports the routers that cannot listen.
 // Package router/tcp carries the connections.
 package ports

@@ -60,14 +60,20 @@ func (m *Manager) describe(st *cluster.State, app *cluster.App, p cluster.Public
 	problem := func(format string, args ...any) { info.Problems = append(info.Problems, fmt.Sprintf(format, args...)) }
 	for n := range st.Nodes() {
 		status, reported := statuses[n.ID]
+		unbound := status.Unbound[p.Public]
+		if p.UDP {
+			unbound = status.UnboundUDP[p.Public]
+		}
 		switch {
 		case (n.Router || n.Apps) && n.FeatureLevel < cluster.LevelProjects:
 			problem("node %s runs version %s, which does not support public ports; upgrade it", n.Name, n.Version)
+		case (n.Router || n.Apps) && p.UDP && n.FeatureLevel < cluster.LevelRouting:
+			problem("node %s runs version %s, which does not forward UDP; upgrade it", n.Name, n.Version)
 		case !n.Router:
 		case n.State != cluster.NodeUp || !reported:
 			problem("the router of node %s is not reporting its status", n.Name)
-		case status.Unbound[p.Public] != "":
-			problem("node %s cannot listen on it: %s", n.Name, status.Unbound[p.Public])
+		case unbound != "":
+			problem("node %s cannot listen on it: %s", n.Name, unbound)
 		}
 	}
 	if rel, err := st.Release(app.Name, app.Current); err == nil && app.Service == nil && rel.LinkedProcess() == "" {
@@ -88,19 +94,27 @@ func (m *Manager) CheckOwn(p cluster.PublicPort) error {
 }
 
 func (m *Manager) OpenPort(ctx context.Context, name cluster.AppName, port int, in api.OpenPort) (*api.PortInfo, error) {
+	return m.open(ctx, name, cluster.PublicPort{Public: port, Target: in.Target, Allow: in.Allow})
+}
+
+func (m *Manager) OpenUDPPort(ctx context.Context, name cluster.AppName, port int, in api.OpenPort) (*api.PortInfo, error) {
+	return m.open(ctx, name, cluster.PublicPort{Public: port, Target: in.Target, Allow: in.Allow, UDP: true})
+}
+
+func (m *Manager) open(ctx context.Context, name cluster.AppName, p cluster.PublicPort) (*api.PortInfo, error) {
 	_, app, err := m.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	p := cluster.PublicPort{Public: port, Target: cmp.Or(in.Target, port), Allow: in.Allow}
 	if app.Service != nil {
-		p.Target = cmp.Or(in.Target, app.Service.Port)
+		p.Target = cmp.Or(p.Target, app.Service.Port)
 	}
+	p.Target = cmp.Or(p.Target, p.Public)
 	ports, err := cluster.NormalizePorts([]cluster.PublicPort{p})
 	if err = cmp.Or(err, m.CheckOwn(p)); err != nil {
 		return nil, err
 	}
-	if _, err := m.Store.Propose(ctx, command.SetPorts{By: m.By(ctx), App: name, Ports: ports, Only: port}); err != nil {
+	if _, err := m.Store.Propose(ctx, command.SetPorts{By: m.By(ctx), App: name, Ports: ports, Only: p.Public, OnlyUDP: p.UDP}); err != nil {
 		return nil, err
 	}
 	st := m.Store.State()
@@ -123,15 +137,23 @@ func (m *Manager) awaitRouters(ctx context.Context, st *cluster.State) {
 }
 
 func (m *Manager) ClosePort(ctx context.Context, name cluster.AppName, port int) error {
+	return m.close(ctx, name, cluster.PublicPort{Public: port})
+}
+
+func (m *Manager) CloseUDPPort(ctx context.Context, name cluster.AppName, port int) error {
+	return m.close(ctx, name, cluster.PublicPort{Public: port, UDP: true})
+}
+
+func (m *Manager) close(ctx context.Context, name cluster.AppName, p cluster.PublicPort) error {
 	_, app, err := m.FindApp(ctx, name)
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(app.Ports, func(p cluster.PublicPort) bool { return p.Public == port }) {
-		return cluster.NotFound("port", "%s has no public port %d", name, port).
+	if !slices.ContainsFunc(app.Ports, p.SameName) {
+		return cluster.NotFound("port", "%s has no public %s", name, p.Title()).
 			WithHint("list them with: paas ports -a " + string(name))
 	}
-	if _, err := m.Store.Propose(ctx, command.SetPorts{By: m.By(ctx), App: name, Only: port}); err != nil {
+	if _, err := m.Store.Propose(ctx, command.SetPorts{By: m.By(ctx), App: name, Only: p.Public, OnlyUDP: p.UDP}); err != nil {
 		return err
 	}
 	m.awaitRouters(ctx, m.Store.State())

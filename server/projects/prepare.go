@@ -105,7 +105,7 @@ func (p *pass) join(s *service) error {
 	was, now := c.Member.Owned, p.owned(s, links)
 	c.Member.Owned = cluster.Owned{Keys: sorted(was.Keys, now.Keys), Domains: sorted(was.Domains, now.Domains),
 		Links: sorted(was.Links, now.Links), Ports: sorted(was.Ports, now.Ports), Mounts: sorted(was.Mounts, now.Mounts),
-		Volumes: now.Volumes, Autoscale: sorted(was.Autoscale, now.Autoscale)}
+		UDPPorts: sorted(was.UDPPorts, now.UDPPorts), Volumes: now.Volumes, Autoscale: sorted(was.Autoscale, now.Autoscale)}
 	if err := p.generate(s, &c); err != nil {
 		return err
 	}
@@ -126,7 +126,11 @@ func (p *pass) owned(s *service, links []link) cluster.Owned {
 		o.Domains = append(o.Domains, d.Domain().HostPath())
 	}
 	for _, port := range s.Ports {
-		o.Ports = append(o.Ports, port.Public)
+		if port.UDP {
+			o.UDPPorts = sorted(o.UDPPorts, []int{port.Public})
+		} else {
+			o.Ports = append(o.Ports, port.Public)
+		}
 	}
 	for _, m := range s.Mounts {
 		o.Mounts = append(o.Mounts, m.Path)

@@ -93,9 +93,9 @@ func (p *pass) withdraw(s *service) error {
 		}
 	}
 	kept := slices.DeleteFunc(slices.Clone(app.Ports), func(port cluster.PublicPort) bool {
-		closed := slices.Contains(app.Project.Owned.Ports, port.Public) && indexOfPort(s.Ports, port) < 0
+		closed := app.Project.Owned.HasPort(port) && indexOfPort(s.Ports, port) < 0
 		if closed {
-			s.record(remove, "tcp port", "%d", port.Public)
+			s.record(remove, port.Protocol()+" port", "%d", port.Public)
 		}
 		return closed
 	})
@@ -106,7 +106,7 @@ func (p *pass) withdraw(s *service) error {
 }
 
 func indexOfPort(ports []cluster.PublicPort, port cluster.PublicPort) int {
-	return slices.IndexFunc(ports, func(o cluster.PublicPort) bool { return o.Public == port.Public })
+	return slices.IndexFunc(ports, port.SameName)
 }
 
 func (p *pass) addDomains(s *service) error {
@@ -165,8 +165,8 @@ func (p *pass) openPorts(s *service) error {
 		} else if op, all[i] = change, port; cluster.SamePorts(app.Ports[i:i+1], all[i:i+1]) {
 			continue
 		}
-		s.record(op, "tcp port", "%d → %d", port.Public, port.Target)
-		s.plan.Public = append(s.plan.Public, fmt.Sprintf("tcp port %d, for %s", port.Public, strings.Join(port.Allow, ", ")))
+		s.record(op, port.Protocol()+" port", "%d → %d", port.Public, port.Target)
+		s.plan.Public = append(s.plan.Public, fmt.Sprintf("%s port %d, for %s", port.Protocol(), port.Public, strings.Join(port.Allow, ", ")))
 	}
 	if cluster.SamePorts(all, app.Ports) {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"paas/cluster"
 )
 
-// SetPorts replaces the public TCP ports of an app or a database. It refuses ports that are reserved, or that another
+// SetPorts replaces the public ports of an app or a database. It refuses ports that are reserved, or that another
 // app or a node uses. Ports can always be closed; opening or changing one needs all nodes at LevelProjects.
 type SetPorts struct {
 	By
@@ -18,6 +18,22 @@ type SetPorts struct {
 	Ports []cluster.PublicPort
 	// Only limits the change to one public port. The app's others stay, and Ports has that port or is empty.
 	Only int `cbor:",omitempty"`
+	// OnlyUDP is set if Only is a UDP port.
+	OnlyUDP bool `cbor:",omitempty"`
+}
+
+func (c SetPorts) fieldLevel() int {
+	if c.OnlyUDP {
+		return cluster.LevelRouting
+	}
+	return c.routerLevel()
+}
+
+func (c SetPorts) routerLevel() int {
+	if slices.ContainsFunc(c.Ports, func(p cluster.PublicPort) bool { return p.UDP }) {
+		return cluster.LevelRouting
+	}
+	return 0
 }
 
 func (c SetPorts) apply(d *cluster.Draft) (Outcome, error) {
@@ -27,7 +43,7 @@ func (c SetPorts) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	ports := c.Ports
 	if c.Only != 0 {
-		others := slices.DeleteFunc(slices.Clone(app.Ports), func(p cluster.PublicPort) bool { return p.Public == c.Only })
+		others := slices.DeleteFunc(slices.Clone(app.Ports), cluster.PublicPort{Public: c.Only, UDP: c.OnlyUDP}.SameName)
 		ports = append(others, c.Ports...)
 	}
 	if ports, err = cluster.NormalizePorts(ports); err != nil {
@@ -43,13 +59,13 @@ func (c SetPorts) apply(d *cluster.Draft) (Outcome, error) {
 		if err := checkPublicPort(d.State(), &app, p); err != nil {
 			return Outcome{}, err
 		}
-		c.event(d, cluster.Event{Action: "port.opened", App: c.App, Target: strconv.Itoa(p.Public),
-			Text: fmt.Sprintf("TCP port %d forwards to port %d of %s, for %s", p.Public, p.Target, c.App, list(p.Allow))})
+		c.event(d, cluster.Event{Action: "port.opened", App: c.App, Target: p.Name(),
+			Text: fmt.Sprintf("%s forwards to port %d of %s, for %s", p.Title(), p.Target, c.App, list(p.Allow))})
 	}
 	for _, p := range app.Ports {
-		if !slices.ContainsFunc(ports, func(q cluster.PublicPort) bool { return q.Public == p.Public }) {
-			c.event(d, cluster.Event{Action: "port.closed", App: c.App, Target: strconv.Itoa(p.Public),
-				Text: fmt.Sprintf("TCP port %d of %s closed", p.Public, c.App)})
+		if !slices.ContainsFunc(ports, p.SameName) {
+			c.event(d, cluster.Event{Action: "port.closed", App: c.App, Target: p.Name(),
+				Text: fmt.Sprintf("%s of %s closed", p.Title(), c.App)})
 		}
 	}
 	app.Ports = ports
@@ -59,28 +75,32 @@ func (c SetPorts) apply(d *cluster.Draft) (Outcome, error) {
 
 // checkPublicPort returns an error unless app may open p.
 func checkPublicPort(s *cluster.State, app *cluster.App, p cluster.PublicPort) error {
-	refusal := fmt.Sprintf("port %d cannot be opened", p.Public)
+	refusal := fmt.Sprintf("port %s cannot be opened", p.Name())
 	if err := cmp.Or(app.NoChild(refusal), s.RequireProjects(cluster.Conflict("upgrade", "%s yet", refusal))); err != nil {
 		return err
 	}
 	if u := app.Upgrade; u != nil && !u.Serves {
 		return app.NoUpgrade(refusal)
 	}
-	if db := app.Service; db != nil && p.Target != db.Port {
+	if db := app.Service; db != nil && (p.UDP || p.Target != db.Port) {
 		return cluster.Invalid("port", "%s", refusal).
-			Because("database %s listens on port %d, not %d", app.Name, db.Port, p.Target).
+			Because("database %s listens on port %d/tcp, not %d/%s", app.Name, db.Port, p.Target, p.Protocol()).
 			WithHint(fmt.Sprintf("use %d:%d", p.Public, db.Port))
 	}
 	for n := range s.Nodes() {
+		if p.UDP && n.Apps && n.FeatureLevel < cluster.LevelRouting {
+			return cluster.Conflict("upgrade", "%s yet", refusal).
+				Because("node %s runs version %s, which does not forward UDP", n.Name, n.Version).WithHint("upgrade it: paas cluster upgrade")
+		}
 		if _, port, _ := net.SplitHostPort(n.Address); port == strconv.Itoa(p.Public) {
 			return cluster.PortRefused(p, "paas needs it for traffic between nodes")
 		}
 	}
 	for other := range s.Apps() {
 		if other.Name != app.Name && !other.Destroying &&
-			slices.ContainsFunc(other.Ports, func(q cluster.PublicPort) bool { return q.Public == p.Public }) {
+			slices.ContainsFunc(other.Ports, p.SameName) {
 			return cluster.Conflict("port_taken", "%s", refusal).Because("it belongs to %s", other.Name).
-				WithHint(fmt.Sprintf("choose another public port, or close it first: paas ports close %d -a %s", p.Public, other.Name))
+				WithHint(fmt.Sprintf("choose another public port, or close it first: paas ports close %s -a %s", p.Name(), other.Name))
 		}
 	}
 	return nil

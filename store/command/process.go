@@ -211,6 +211,9 @@ type AdjustProcess struct {
 }
 
 func (c AdjustProcess) fieldLevel() int {
+	if check := c.Settings.Check; check != nil && check.Kind == cluster.CheckUDP {
+		return cluster.LevelRouting
+	}
 	if c.Settings.Port != 0 {
 		return cluster.LevelBuildSettings
 	}

@@ -3,6 +3,9 @@ package command
 import "paas/cluster"
 
 func (c JoinProject) fieldLevel() int {
+	if len(c.Member.Owned.UDPPorts) > 0 {
+		return cluster.LevelRouting
+	}
 	if len(c.Secrets)+len(c.Member.Secrets) > 0 {
 		return cluster.LevelDataOwners
 	}

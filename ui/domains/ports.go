@@ -3,7 +3,7 @@ package domains
 import (
 	"context"
 	"fmt"
-	"strconv"
+	"strings"
 
 	"paas/api"
 	"paas/cluster"
@@ -24,19 +24,27 @@ func openPort(ctx context.Context, v *web.Visit) (string, error) {
 		return "", err
 	}
 	f := v.Form()
-	port, in := f.Int("port", "Public port"), api.OpenPort{Target: f.Int("target", "Port in the container"), Allow: f.List("allow")}
+	port := cluster.PublicPort{Public: f.Int("port", "Public port"), Target: f.Int("target", "Port in the container"),
+		Allow: f.List("allow"), UDP: f.Text("protocol") == "udp"}
+	if f.Has("protocol") && f.Text("protocol") != port.Protocol() {
+		f.Reject("Protocol", "TCP or UDP")
+	}
 	if err := f.Err(); err != nil {
 		return "", err
 	}
-	_, err = v.API.OpenPort(ctx, a.Name, port, in)
+	if in := (api.OpenPort{Target: port.Target, Allow: port.Allow}); port.UDP {
+		_, err = v.API.OpenUDPPort(ctx, a.Name, port.Public, in)
+	} else {
+		_, err = v.API.OpenPort(ctx, a.Name, port.Public, in)
+	}
 	return v.AppPath(portsPage(a)), err
 }
 
-// portInPath returns the app and the port in the URL.
-func portInPath(ctx context.Context, v *web.Visit) (*api.AppInfo, int, error) {
-	port, err := strconv.Atoi(v.Request.PathValue("port"))
+// portInPath returns the app and the port in the URL, such as 2222 or 53-udp.
+func portInPath(ctx context.Context, v *web.Visit) (*api.AppInfo, cluster.PublicPort, error) {
+	port, err := cluster.ParsePortMapping(strings.Replace(v.Request.PathValue("port"), "-", "/", 1))
 	if err != nil {
-		return nil, 0, cluster.NotFound("port", "port not found")
+		return nil, port, cluster.NotFound("port", "port not found")
 	}
 	a, err := v.App(ctx)
 	return a, port, err
@@ -47,9 +55,9 @@ func askClosePort(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	return web.Confirm(v.AppView(a, "", "Ports", portsPage(a)), &web.Confirmation{Question: fmt.Sprintf("Close port %d?", port),
+	return web.Confirm(v.AppView(a, "", "Ports", portsPage(a)), &web.Confirmation{Question: fmt.Sprintf("Close port %s?", port.Name()),
 		Text: []string{"Its open connections are closed."}, Action: v.Request.URL.EscapedPath(), Button: "Close", Keep: "Cancel",
-		Back: v.AppPath(portsPage(a)), Risky: true}, fmt.Sprintf("paas ports close %d -a %s", port, a.Name)), nil
+		Back: v.AppPath(portsPage(a)), Risky: true}, fmt.Sprintf("paas ports close %s -a %s", port.Name(), a.Name)), nil
 }
 
 func closePort(ctx context.Context, v *web.Visit) (string, error) {
@@ -57,5 +65,8 @@ func closePort(ctx context.Context, v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return v.AppPath(portsPage(a)), v.API.ClosePort(ctx, a.Name, port)
+	if port.UDP {
+		return v.AppPath(portsPage(a)), v.API.CloseUDPPort(ctx, a.Name, port.Public)
+	}
+	return v.AppPath(portsPage(a)), v.API.ClosePort(ctx, a.Name, port.Public)
 }

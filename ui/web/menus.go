@@ -90,7 +90,7 @@ var appMenu = []section{
 	}},
 	{"Settings", iconSliders, []Entry{
 		{"/settings", "General", "", "apps", "settings rename delete destroy basic auth allowlist rate limit cache"},
-		{"/domains", "Domains", "", "domains-and-tls", "ssl tls https certificates dns hostnames tcp ports"},
+		{"/domains", "Domains", "", "domains-and-tls", "ssl tls https certificates dns hostnames tcp udp ports"},
 		{"/build", "Build and start", "", "deploying#build-and-start-settings", "command port dockerfile directory monorepo"},
 		{"/source", "Source", "", "sources", "git github gitlab repository branch webhook"},
 		{"/reviews", "Review apps", "", "review-apps", "preview environments pull requests staging"},

@@ -1,0 +1,21 @@
+package server
+
+import (
+	"paas/api"
+	"paas/cluster"
+)
+
+// modelPort returns one of two ports with the same number, for which the apps compete.
+func modelPort(n int) cluster.PublicPort {
+	return cluster.PublicPort{Public: 5353, UDP: n%2 == 0, Allow: []string{"192.0.2.0/24"}}
+}
+
+func (m *model) openPort(app cluster.AppName, n int) error {
+	m.ask(app, modelPort(n).Title())
+	return errorOf(api.OpenPublicPort(m.ctx(), m.client(), app, modelPort(n)))
+}
+
+func (m *model) closePort(app cluster.AppName, n int) error {
+	m.ask(app, modelPort(n).Title())
+	return api.ClosePublicPort(m.ctx(), m.client(), app, modelPort(n))
+}
