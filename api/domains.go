@@ -42,7 +42,7 @@ type DomainInfo struct {
 	cluster.Domain
 	Default bool   `json:"default,omitempty"` // NAME.DOMAIN: cannot be removed
 	TLS     string `json:"tls"`               // "internal", "acme" or "uploaded"
-	// Warning says how a path differs from the rest of its host name, if that may surprise.
+	// Warning explains how a path differs from the rest of its host name, if that may surprise.
 	Warning string `json:"warning,omitempty"`
 	// DNS says where the name leads; "" for names that public DNS does not hold.
 	DNS DNSVerdict `json:"dns,omitempty"`

@@ -57,7 +57,8 @@ func (rt *route) at(prefix string) *route {
 var (
 	failNoPath = failure{status: http.StatusNotFound, code: failNoHost.code, title: "Page not found",
 		text: "No app is configured for this path.", advice: "Add the path or the whole domain to an app with", run: "paas domains add"}
-	failDotSegment = failBadRequest.because(`The path has a "." or ".." segment, so it is unclear which app it belongs to.`)
+	failDotSegment = failure{status: http.StatusBadRequest, code: failBadRequest.code, title: failBadRequest.title,
+		text: `The path has a "." or ".." segment, so it is unclear which app it belongs to.`}
 )
 
 // match returns the route for the path of a request on host, or else the reason why there is none.
