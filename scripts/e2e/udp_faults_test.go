@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // dnsProject has a DNS server, a client on each host, and one in another network. Its arguments are the address in the
@@ -19,8 +20,9 @@ const dnsProject = `name: udp
 x-idle: &idle {image: "busybox:latest", init: true, command: sleep 3600, restart: always}
 services:
   dns:
-    <<: *idle
-    command: sh -c "echo shop.test %s >/tmp/zone; exec dnsd -c /tmp/zone"
+    build: .
+    command: /dnsmasq --no-daemon --no-resolv --user= --group= --address=/shop.test/%s
+    init: true
     ports: ["53:53/udp"]
     x-paas: {port: 53, check: {kind: udp}, constraints: [name=%s], udp: [{port: 53, allow: [10.77.0.0/24]}]}
   one: {<<: *idle, x-paas: {constraints: [name=h1]}}
@@ -29,13 +31,16 @@ services:
 networks: {other: {}}
 `
 
-// TestFaultUDP queries BusyBox's dnsd with dig, through the routers of two hosts and from containers on both.
+// TestFaultUDP queries dnsmasq with dig, through the routers of two hosts and from containers on both.
 func TestFaultUDP(t *testing.T) {
-	if _, err := exec.LookPath("dig"); err != nil {
-		t.Skip("this drill needs dig")
+	dnsmasq, _ := exec.LookPath("dnsmasq")
+	if _, err := exec.LookPath("dig"); err != nil || dnsmasq == "" {
+		t.Skip("this drill needs dig and dnsmasq")
 	}
 	f, dir := newFleet(t, plan{kind: "udp", servers: 1, agents: 1}), t.TempDir()
 	f.loadImage("busybox:latest")
+	fixture.Run(t, exec.Command("sh", "-c", `mkdir "$1" && cp "$0" "$1" && cp -L --parents $(ldd "$0" | grep -o '/[^ ]*') "$1"`, dnsmasq, dir+"/root"))
+	f.write(dir, "Dockerfile", "FROM scratch\nCOPY root /\n")
 	const dig = "dig +short +noedns +tries=1 +time=2 -b 0.0.0.0#40000 shop.test" // one source port, and so one flow
 	public := func(m *member, port string) string {
 		return f.bed.must(t, "exec", f.spare.index, "sh", "-c", dig+" -p "+port+" @"+m.addr+" || true")
