@@ -171,6 +171,6 @@ func TestDashboardRunsTheCluster(t *testing.T) {
 	u.submit("/registries", "registry.example.com</th>", "registry", "registry.example.com", "username", "ci", "password", "right", "app", "blog")
 	u.submit("/registries/remove?registry=registry.example.com&app=blog", "No registry logins")
 	u.submit("/apps/blog/ports", "192.0.2.0/24</td>", "port", "2222", "target", "22", "allow", "192.0.2.0/24")
-	u.submit("/apps/blog/ports/2222/close", "Public TCP ports")
+	u.submit("/apps/blog/ports/2222/close", "Public ports")
 	u.submit("/tokens/new", "cannot outlive your session", "name", "ci", "scope", "read", "days", "90")
 }
