@@ -156,7 +156,7 @@ var manifestColumns = map[string]column{
 	"Processes.Traffic.Cached":         text("[process.web.traffic]\ncache = %s\n", never, nil, "true"),
 	"Processes.Traffic.Timeout":        text("[process.web.traffic]\ntimeout = %s\n", never, nil),
 	"Processes.Traffic.IdleTimeout":    text("[process.web.traffic]\nidle_timeout = %s\n", never, nil),
-	"Processes.Traffic.MaxBodyBytes":   text("[process.web.traffic]\nmax_body = %s\n", func(s string) bool { return s == "" }, nil),
+	"Processes.Traffic.MaxBodyBytes":   text("[process.web.traffic]\nmax_body = %s\n", never, nil),
 	"Processes.Traffic.MaxConnections": text("[process.web.traffic]\nmax_connections = %s\n", never, nil),
 	"Processes.Traffic.Headers": text("[process.web.traffic]\nheaders = [%s]\n",
 		valid(func(s string) error { _, err := cluster.ParseHeaders([]string{s}); return err }), nil, ""),
