@@ -15,7 +15,24 @@ type AccessService interface {
 	SetAccess(ctx context.Context, app cluster.AppName, name cluster.UserName, in SetAccess) (*Access, error)
 	// RemoveAccess revokes a user's role in the app. It returns KindConflict if they have a role in the whole cluster.
 	RemoveAccess(ctx context.Context, app cluster.AppName, name cluster.UserName) error
+	// CreateVisit signs the caller's browser in to an app. It returns KindForbidden without a role in the app, and
+	// KindInvalid if the caller is not a browser session or the URL is not the app's.
+	CreateVisit(ctx context.Context, in CreateVisit) (*Visit, error)
 }
+
+// CreateVisit holds the parameters with which a router has sent a browser to the dashboard.
+type CreateVisit struct {
+	App     cluster.AppName `json:"app"`
+	URL     string          `json:"url" doc:"The page of the app to return to"`
+	Browser string          `json:"browser" doc:"The ID that the router has given the browser"`
+}
+
+// Visit continues a sign-in to an app.
+type Visit struct {
+	URL string `json:"url" doc:"Completes the sign-in, for a short time and only in the same browser"`
+}
+
+type createVisitInput struct{ Body CreateVisit }
 
 // Access is the role of a user, or of a token without a user, in an app.
 type Access struct {
@@ -44,6 +61,8 @@ type setAccessInput struct {
 }
 
 var (
+	createVisitRoute = rest.Declare[createVisitInput, *Visit]("POST /v1/visits", "create-visit",
+		"Sign the current browser in to an app", rest.Own(rest.Filtered(cluster.RoleViewer)))
 	listAccessRoute = rest.Declare[inApp, []Access]("GET /v1/apps/{app}/access", "list-access",
 		"List users and their roles in an app", rest.OnApp(cluster.RoleViewer))
 	setAccessRoute = rest.Declare[setAccessInput, *Access]("PUT /v1/apps/{app}/access/{user}", "set-access",
@@ -56,6 +75,7 @@ func addAccessRoutes(t *rest.Table, s AccessService) {
 	rest.Handle(t, listAccessRoute, s.Access)
 	rest.Handle(t, setAccessRoute, s.SetAccess)
 	rest.Perform(t, removeAccessRoute, s.RemoveAccess)
+	rest.Handle(t, createVisitRoute, s.CreateVisit)
 }
 
 func (c *Client) Access(ctx context.Context, app cluster.AppName) ([]Access, error) {
@@ -68,4 +88,8 @@ func (c *Client) SetAccess(ctx context.Context, app cluster.AppName, name cluste
 
 func (c *Client) RemoveAccess(ctx context.Context, app cluster.AppName, name cluster.UserName) error {
 	return removeAccessRoute.Send(ctx, c.rest, accessInput{app, name})
+}
+
+func (c *Client) CreateVisit(ctx context.Context, in CreateVisit) (*Visit, error) {
+	return createVisitRoute.Call(ctx, c.rest, createVisitInput{in})
 }

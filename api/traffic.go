@@ -53,6 +53,9 @@ type ChangeTraffic struct {
 	MaxConnections *string   `json:"max_connections,omitempty" doc:"Limit of WebSockets and event streams on each router, such as 500"`
 	Headers        *[]string `json:"headers,omitempty" doc:"All response headers, each as Name: value"`
 	SetHeaders     *[]string `json:"set_headers,omitempty" doc:"Response headers to add or replace; one without a value is removed"`
+
+	SignIn *bool     `json:"sign_in,omitempty" doc:"Admit only users with a role in the app; false also removes the exceptions"`
+	Except *[]string `json:"except,omitempty" doc:"All path prefixes that need no sign-in, such as /webhooks"`
 }
 
 var (

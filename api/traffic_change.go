@@ -37,7 +37,7 @@ func (in ChangeTraffic) ApplyTo(rules *cluster.TrafficRules) (err error) {
 	case in.Cache != nil:
 		rules.Cached, rules.Uncached = all, !*in.Cache
 	}
-	if err := in.applyHTTP(rules); err != nil {
+	if err := cmp.Or(in.applyHTTP(rules), in.applySignIn(rules)); err != nil {
 		return err
 	}
 	return rules.Validate()
@@ -63,6 +63,18 @@ func (in ChangeTraffic) applyHTTP(rules *cluster.TrafficRules) error {
 	}
 	rules.Headers, header = cluster.ParseHeaders(headers)
 	return cmp.Or(timeout, idle, body, connections, header)
+}
+
+func (in ChangeTraffic) applySignIn(rules *cluster.TrafficRules) (err error) {
+	if in.SignIn != nil {
+		if rules.SignIn = *in.SignIn; !rules.SignIn {
+			rules.Except = nil
+		}
+	}
+	if in.Except != nil {
+		rules.Except, err = cluster.ParseExceptions(*in.Except)
+	}
+	return err
 }
 
 // Limits returns the fields for timeouts and limits, by the names of cluster.TrafficRules.HTTPSettings.

@@ -245,6 +245,7 @@ var grammars = map[string]func(string) error{
 		user, _, _ := strings.Cut(v, ":")
 		return cluster.UserName(user).Validate()
 	},
+	"traffic set --except":      func(v string) error { _, err := cluster.ParseExceptions([]string{v}); return err },
 	"cache purge argument 0":    func(v string) error { return cluster.ValidateCachePaths([]string{v}) },
 	"deploy --canary":           func(v string) error { _, err := cluster.ParsePercent(v); return err },
 	"deploy argument 0":         isFolder,

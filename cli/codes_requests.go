@@ -34,6 +34,11 @@ var requestCodes = []codeHelp{
 	{"H-address", "403: the client's IP address is blocked by the app's allowlist or denylist.", "Check the rules: `paas traffic -a APP`"},
 	{"H-rate", "429: the client's IP address exceeded the app's rate limit.",
 		"Wait and retry. Check the limit: `paas traffic -a APP`"},
+	{"H-connections", "503: the app or the router has reached its limit of WebSockets and event streams.",
+		"Raise the limit, or add memory or routers: `paas help websockets`"},
+	{"H-large-body", "413: the request body exceeds the app's limit.", "Raise it: `paas traffic set --max-body 100M -a APP`"},
+	{"H-sign-in", "401: the app requires sign-in. 403: the sign-in has expired, or the browser blocks cookies.",
+		"Open the app in a browser. To leave a path open for programs: `paas traffic set --except /webhooks -a APP`"},
 	{"H-guesses", "429: too many wrong passwords were sent from the client's IP address.",
 		"Wait a minute, then retry with the correct password."},
 

@@ -10,7 +10,7 @@ var userCodes = []codeHelp{
 		"A token needs a unique name, a valid scope and a valid lifetime.",
 		"For example: `paas token create --name ci --scope deploy --ttl 30d`"},
 	{"role access group", "Your role does not permit this action, or the role does not exist.",
-		"Ask an owner to change your role. The roles are viewer, developer, operator and owner: `paas help users`"},
+		"Ask an owner to change your role. The roles are visitor, viewer, developer, operator and owner: `paas help users`"},
 	{"role_covered", "The user's cluster-wide role already includes these permissions, so the app role would have no effect.",
 		"Lower the cluster-wide role: `paas users set NAME --role viewer`"},
 	{"no_role", "The identity provider authenticated you, but you have no role in this cluster.",

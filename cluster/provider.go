@@ -55,7 +55,7 @@ type Provider struct {
 	Scopes []string `json:"scopes,omitempty"`
 	// Default is the minimum cluster-wide role of a user who signs in. If Domains is set, it applies only to email
 	// addresses in those domains.
-	Default Role     `json:"default,omitempty"`
+	Default Role     `json:"default,omitempty,omitzero"` // CBOR ignores omitempty for a type that encodes itself
 	Domains []string `json:"domains,omitempty"`
 	// TrustEmail treats email addresses as verified even if the provider does not mark them so.
 	TrustEmail bool `json:"trust_email,omitempty"`

@@ -12,6 +12,7 @@ type Role uint8
 
 const (
 	RoleNone      Role = iota
+	RoleVisitor        // open apps that require sign-in, and see nothing else
 	RoleViewer         // see everything but config values, logs and shells
 	RoleDeveloper      // deploy, scale, restart, change config, domains and volumes, read logs, run commands
 	RoleOperator       // destroy apps and volumes, and manage nodes, certificates, alerts and drains
@@ -19,11 +20,39 @@ const (
 	rolesEnd           // keep last
 )
 
-var roleNames = []string{"none", "viewer", "developer", "operator", "owner"}
+var roleNames = []string{"none", "visitor", "viewer", "developer", "operator", "owner"}
 
 func (r Role) String() string                { return enumName(roleNames, r) }
 func (r Role) MarshalText() ([]byte, error)  { return []byte(r.String()), nil }
 func (r *Role) UnmarshalText(b []byte) error { return enumParse("role", roleNames, r, b) }
+
+// storedRoles has the roles by their stored numbers, which never change. In memory, roles are numbered by rank.
+var storedRoles = []Role{RoleNone, RoleViewer, RoleDeveloper, RoleOperator, RoleOwner, RoleVisitor}
+
+// cborUint8 precedes a number in CBOR. Lower numbers are encoded as themselves (RFC 8949, 3).
+const cborUint8 = 24
+
+// MarshalCBOR encodes the stored number of r. An unknown role keeps its number, and validation refuses it.
+func (r Role) MarshalCBOR() ([]byte, error) {
+	switch {
+	case r < rolesEnd:
+		return []byte{byte(slices.Index(storedRoles, r))}, nil
+	case r < cborUint8:
+		return []byte{byte(r)}, nil
+	}
+	return []byte{cborUint8, byte(r)}, nil
+}
+
+// UnmarshalCBOR decodes the result of MarshalCBOR.
+func (r *Role) UnmarshalCBOR(b []byte) error {
+	if valid := len(b) == 1 && b[0] < cborUint8 || len(b) == 2 && b[0] == cborUint8; !valid {
+		return fmt.Errorf("decode role: %x is not a number below 256", b)
+	}
+	if *r = Role(b[len(b)-1]); *r < rolesEnd {
+		*r = storedRoles[*r]
+	}
+	return nil
+}
 
 // Role returns the role of a token of scope s that belongs to no user.
 func (s Scope) Role() Role {

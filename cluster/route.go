@@ -151,6 +151,8 @@ type Route struct {
 	// Traffic are the app's rules, and PasswordHash belongs to their User; nil: none.
 	Traffic      *TrafficRules `json:"traffic,omitempty"`
 	PasswordHash string        `json:"password_hash,omitempty"`
+	// SignIn is added by the leader if Traffic requires sign-in. Without it, such a route admits no one.
+	SignIn *RouteSignIn `json:"sign_in,omitempty"`
 	// Idle is set if no web replica is desired: the app is scaled to zero, or was never deployed.
 	Idle bool `json:"idle,omitempty"`
 	// Redirect is the host name to which requests are redirected; "" routes them to App.
@@ -312,6 +314,7 @@ func (s *State) sharedRoute(app AppName) Route {
 	if root := s.RootOf(a); root != nil && root.Traffic != nil { // a review app is as private as its parent
 		rt.Traffic, rt.PasswordHash = root.Traffic, root.Traffic.PasswordHash
 	}
+	rt.Traffic = s.withPendingSignIn(a, &rt)
 	rt.NoIndex, rt.Maintenance = a.IsReview(), a.Maintenance != nil
 	rt.Born, rt.Edition, rt.Static = a.Born(), s.edition(a), s.static(a, rt.Upstreams)
 	rt.Canary = s.canaryOf(a, rt.Upstreams)

@@ -45,6 +45,11 @@ type TrafficRules struct {
 	MaxConnections int `json:"max_connections,omitempty"`
 	// Headers are added to responses, in place of those with the same name. Each is "Name: value".
 	Headers []string `json:"headers,omitempty"`
+
+	// SignIn admits only users with a role in the app. A release can turn it on, but only a command turns it off.
+	SignIn bool `json:"sign_in,omitempty"`
+	// Except lists the path prefixes that need no sign-in, as the app receives them.
+	Except []string `json:"except,omitempty"`
 }
 
 // maxPrefixes limits each address list, because routers scan it for every request.
@@ -52,8 +57,9 @@ const maxPrefixes = 500
 
 // Equal reports whether t and u are the same rules.
 func (t TrafficRules) Equal(u TrafficRules) bool {
-	same := slices.Equal(t.Allow, u.Allow) && slices.Equal(t.Deny, u.Deny) && slices.Equal(t.Headers, u.Headers)
-	t.Headers, u.Headers = nil, nil
+	same := slices.Equal(t.Allow, u.Allow) && slices.Equal(t.Deny, u.Deny) && slices.Equal(t.Headers, u.Headers) &&
+		slices.Equal(t.Except, u.Except)
+	t.Headers, u.Headers, t.Except, u.Except = nil, nil, nil, nil
 	t.Allow, t.Deny, u.Allow, u.Deny = nil, nil, nil, nil
 	return same && reflect.DeepEqual(t, u)
 }
@@ -75,7 +81,7 @@ func (t TrafficRules) Admits(client netip.Addr) bool {
 	return !slices.ContainsFunc(t.Deny, within) && (len(t.Allow) == 0 || slices.ContainsFunc(t.Allow, within))
 }
 
-// With applies the differences between was and now to t. The result has no user or password.
+// With applies the differences between was and now to t. The result has no user, password or sign-in.
 func (t TrafficRules) With(was, now TrafficRules) TrafficRules {
 	to, old, changed := reflect.ValueOf(&t).Elem(), reflect.ValueOf(was), reflect.ValueOf(now)
 	for i := range to.NumField() {
@@ -86,7 +92,7 @@ func (t TrafficRules) With(was, now TrafficRules) TrafficRules {
 	if was.Cached != now.Cached || was.Uncached != now.Uncached { // both fields are one setting
 		t.Cached, t.Uncached = now.Cached, now.Uncached
 	}
-	t.User, t.PasswordHash = "", ""
+	t.User, t.PasswordHash, t.SignIn, t.Except = "", "", false, nil
 	return t
 }
 
@@ -125,6 +131,12 @@ func (t TrafficRules) storedDescriptions() []string {
 func (t TrafficRules) descriptions(beforeUser, afterRate string) (all []string) {
 	if t.User != "" {
 		all = append(all, beforeUser+t.User)
+	}
+	if t.SignIn {
+		all = append(all, "sign-in required")
+	}
+	if len(t.Except) > 0 {
+		all = append(all, "no sign-in for "+strings.Join(t.Except, ", "))
 	}
 	if len(t.Allow) > 0 {
 		all = append(all, "only from "+strings.Join(t.Allow, ", "))
@@ -177,7 +189,7 @@ func (t *TrafficRules) Validate() error {
 			}
 		}
 	}
-	return cmp.Or(t.Rate.validate(), t.validateHTTP())
+	return cmp.Or(t.Rate.validate(), t.validateHTTP(), t.validateSignIn())
 }
 
 // ParsePrefix parses an address or a CIDR range and returns it in canonical form: "192.0.2.7" becomes 192.0.2.7/32.

@@ -27,7 +27,7 @@ const (
 
 // RouterLevel returns the lowest feature level of a router that applies all of t, or 0. t may be nil.
 func (t *TrafficRules) RouterLevel() int {
-	if t != nil && len(t.HTTPSettings()) > 0 {
+	if t != nil && (t.SignIn || len(t.Except) > 0 || len(t.HTTPSettings()) > 0) {
 		return LevelRouting
 	}
 	return 0

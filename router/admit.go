@@ -50,6 +50,11 @@ func (r *Router) admit(ex *exchange, method, sni string) (failure, bool) {
 			return f, false
 		}
 	}
+	if rt.Traffic.RequiresSignIn() {
+		if f, ok := t.checkSignIn(ex, method); !ok {
+			return f, false
+		}
+	}
 	if f, closed := rt.closed(); closed {
 		ex.closed = true
 		return f, false

@@ -164,7 +164,7 @@ func (rt *route) scope(edition int64) cache.Scope {
 type editions []int64
 
 func editionsOf(rt *cluster.Route) editions {
-	if rt.Idle && !rt.Wakes || rt.Traffic != nil && rt.Traffic.Uncached { // the app or its cache is turned off
+	if rt.Idle && !rt.Wakes || rt.Traffic != nil && (rt.Traffic.Uncached || rt.Traffic.SignIn) { // the app or its cache is turned off
 		return nil
 	}
 	if len(rt.Upstreams) == 0 {

@@ -23,6 +23,7 @@ type failure struct {
 	run      string // the command that advice ends with
 	to       string // the address, without a path, at which the client finds what it asks for; then nothing failed
 	complete bool   // to already has its path and query
+	cookie   string // set by a redirect to a complete address, which must not be cached
 	own      string // a page of the app's own that people see instead, in HTML
 	retry    string // seconds after which the client may ask again; "" says nothing of it
 }
@@ -63,7 +64,7 @@ var (
 // failureCodes are those that are counted for an app.
 var failureCodes = [...]string{failSlowClient.code, failBroken.code, failConnect.code, failNoReplica.code, failIdle.code, failBusy.code, failTimeout.code,
 	failPassword.code, failAddress.code, failRate.code, failGuesses.code, failStopped.code, failMaintenance.code,
-	failLargeBody.code, failConnections.code}
+	failLargeBody.code, failConnections.code, failSignIn.code}
 
 // because is f with a text about this time.
 func (f failure) because(format string, args ...any) failure {
@@ -113,7 +114,7 @@ func (f failure) answer(accept, id string) (fields [][2]string, body []byte) {
 	if f.retry != "" {
 		fields = append(fields, [2]string{"Retry-After", f.retry})
 	}
-	if f.status == http.StatusUnauthorized {
+	if f.code == failPassword.code {
 		fields = append(fields, [2]string{"WWW-Authenticate", `Basic realm="private", charset="UTF-8"`})
 	}
 	return fields, body

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/identity/visit"
 	"paas/router/access"
 	"paas/router/upstream"
 	"paas/router/wire"
@@ -31,6 +32,9 @@ type exchange struct {
 	acceptsEvents bool          // the client asks for an event stream
 	longLived     *atomic.Int64 // the router's count of long-lived connections, if this is one
 	exceeded      string        // the traffic setting that ended the exchange, for the log
+	signInCookies []string      // each as name=value
+	visitor       *visit.Ticket // nil unless the client has signed in
+	recheck       *recheck      // nil for most
 	start         time.Time
 	protocol      string               // that the client speaks
 	host          string               // as in the table
@@ -91,6 +95,9 @@ func (ex *exchange) release() {
 
 // finish gives back what the exchange holds, and counts it.
 func (ex *exchange) finish(method, path []byte) {
+	if ex.recheck != nil {
+		ex.recheck.stop()
+	}
 	ex.release()
 	if ex.load != nil {
 		ex.load.leave()
@@ -128,6 +135,9 @@ func hasContent(method []byte) bool {
 
 // stamp writes what differs from one request to the next.
 func (ex *exchange) stamp(out []byte) []byte {
+	if ex.visitor != nil {
+		out = append(append(append(out, "X-Forwarded-User: "...), ex.visitor.User...), "\r\n"...)
+	}
 	if ex.route.Strip {
 		out = append(append(append(out, "X-Forwarded-Prefix: "...), ex.route.Path...), "\r\n"...)
 	}

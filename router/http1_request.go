@@ -36,6 +36,7 @@ func (s *http1Conn) exchange() (more bool) {
 		return s.refuse(f)
 	}
 	s.progress.admitted(ex)
+	r.startRecheck(ex, s)
 	out := s.compose(r.lend.Small()[:0])
 	q := request{method: s.head.Method, chunked: s.head.Chunked, client: s, progress: &s.progress}
 	q.out, q.upload, q.repeats = s.body(out)
@@ -55,6 +56,7 @@ func (s *http1Conn) admit() (failure, bool) {
 	if !s.host.ok {
 		return failBadRequest, false
 	}
+	s.takeSignInCookies()
 	return s.r.admit(&s.ex, string(s.head.Method), s.sni)
 }
 

@@ -145,7 +145,7 @@ func (st *stream) begin(h *headerDecoder) {
 	if h.protocol != "" {
 		st.upgrade(h.protocol)
 	}
-	if len(h.cookie) > 0 {
+	if h.cookie = ex.takeSignInCookies(h.cookie); len(h.cookie) > 0 {
 		st.out = wire.AppendField(st.out, []byte("Cookie"), h.cookie)
 	}
 	if s.peer.trusted {
@@ -213,6 +213,7 @@ func (st *stream) fetch(bare bool) (a reply, refused bool) {
 		return nil, st.refuse(f)
 	}
 	st.progress.admitted(ex)
+	r.startRecheck(ex, st)
 	if ex.upgrade { // the client's data is not a request body
 		bare = true
 	}

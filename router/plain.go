@@ -151,6 +151,9 @@ const redirectTime = "3600"
 // redirectFields returns the headers of a redirect to the same path and query at f.to. Its status is 308, as for
 // redirects to HTTPS: forms and API calls keep their method and body, and search engines adopt the new name.
 func (f failure) redirectFields(path string) [][2]string {
+	if f.cookie != "" {
+		return [][2]string{{"Location", f.to}, {"Set-Cookie", f.cookie}, {"Cache-Control", "no-store"}, {"Content-Length", "0"}}
+	}
 	if f.complete {
 		path = ""
 	} else if !strings.HasPrefix(path, "/") { // OPTIONS *

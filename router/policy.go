@@ -19,13 +19,14 @@ type policy struct {
 	maxBodyBytes  int64
 	headers       []wire.Field
 	names         []string // of headers, in lower case
+	private       bool     // shared caches must not store responses
 }
 
 func newPolicy(t *cluster.TrafficRules) *policy {
-	if t == nil || len(t.HTTPSettings()) == 0 {
+	if t == nil || len(t.HTTPSettings()) == 0 && !t.SignIn {
 		return nil
 	}
-	p := &policy{timeout: t.Timeout, idle: t.IdleTimeout, maxBodyBytes: t.MaxBodyBytes}
+	p := &policy{timeout: t.Timeout, idle: t.IdleTimeout, maxBodyBytes: t.MaxBodyBytes, private: t.SignIn}
 	for _, line := range t.Headers {
 		name, value, _ := strings.Cut(line, ": ")
 		p.headers = append(p.headers, wire.Field{Name: []byte(name), Value: []byte(value), Kind: wire.Plain})
@@ -60,6 +61,9 @@ func (p *policy) setHeaders(h *wire.Head) {
 		h.Drop(name)
 	}
 	h.Fields = append(h.Fields, p.headers...)
+	if p.private {
+		markPrivate(h)
+	}
 }
 
 // withHeaders adds the app's headers to a response of the router, whose own headers win. Browsers need HSTS on redirects,

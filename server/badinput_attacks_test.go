@@ -81,7 +81,9 @@ var bodies = map[string]string{
 	"scale":         `{"changes":[{"type":"web","quantity":2,"relative":false}]}`,
 	"set-autoscale": `{"min":1,"max":3,"idle_ns":600000000000,"schedule":["0 8 * * 1-5=1"],"query":"sum(jobs)","target":5,"cpu":70,"memory":80,"host_cpu":85,"rps":50,"in_flight":20,"p95_ns":250000000,"down_window_ns":300000000000}`,
 	"change-traffic": `{"user":"staging","password":"correct horse","allow":["192.0.2.0/24"],"deny":["192.0.2.7"],"rate":"20/s","sticky":false,"cache":true,"cache_all":false,` +
-		`"timeout":"5m","idle_timeout":"10m","max_body":"10M","max_connections":"500","headers":["A: b"],"set_headers":["C: d"]}`,
+		`"timeout":"5m","idle_timeout":"10m","max_body":"10M","max_connections":"500","headers":["A: b"],"set_headers":["C: d"],` +
+		`"sign_in":true,"except":["/webhooks"]}`,
+	"create-visit":    `{"app":"blog","url":"https://blog.localhost/","browser":"0123456789abcdef0123456789abcdef"}`,
 	"set-maintenance": `{"on":false,"page":"<h1>Back soon</h1>"}`,
 	"restart":         `{"types":["web"]}`,
 	"stop":            `{"types":["web"],"start":true}`,
@@ -305,6 +307,10 @@ func tamed(a *attack) string {
 		return "documented as no target, or as the default"
 	case a.name == "change-traffic" && (text == "" || a.value == `json ""` || a.value == "json []" || a.value == "json true"):
 		return "documented as the way to take a rule away, or valid"
+	case key == "change-traffic body.except[0]" && text == "/etc/passwd":
+		return "it is a valid URL path"
+	case a.name == "change-traffic" && strings.HasSuffix(key, "headers[0]") && (text == "ext::sh -c id" || text == "file:///etc/passwd"):
+		return "it is a name, a colon and a value"
 	case key == "change-traffic body.user" && cluster.UserName(text).Validate() == nil, key == "change-traffic body.password" && isText && len(text) >= 8 && len(text) <= 200 && utf8.ValidString(text):
 		return "people may be named so, and passwords are free text"
 	case key == "purge-cache body" && a.value == "json {}", key == "purge-cache body.paths" && a.value == "json []", key == "purge-cache body.paths[0]" && text == "/etc/passwd":

@@ -124,7 +124,7 @@ func (m *model) check() error {
 	}
 	before := m.facts
 	m.facts = map[string]string{}
-	errs := []error{m.observeApps(), m.observeVolumes(), m.observeBackups(), m.observeSettings(), m.checkReach()}
+	errs := []error{m.observeApps(), m.observeVolumes(), m.observeBackups(), m.observeSettings(), m.observeSignIn(), m.checkReach()}
 	m.observePaths(before)
 	for _, key := range slices.Sorted(maps.Keys(before)) {
 		asked := slices.ContainsFunc(m.asked, func(prefix string) bool { return strings.HasPrefix(key, prefix) })

@@ -33,6 +33,7 @@ func modelOperations() map[string]modelOperation {
 		"remove a job":   {1, onApp((*model).removeJob)},
 		"add a path":     {1, onApp((*model).addPath)},
 		"remove a path":  {1, onApp((*model).removePath)},
+		"set sign-in":    {1, onApp((*model).setSignIn)},
 		"restart":        {1, onApp((*model).restartApp)},
 		"promote":        {1, onApp((*model).promote)},
 		"link":           {2, onApp((*model).link)},

@@ -1,114 +1,20 @@
 package server
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/sha256"
-	"encoding/base64"
-	"encoding/json"
 	"io"
-	"maps"
 	"net/http"
 	"net/http/cookiejar"
-	"net/http/httptest"
 	"net/url"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/coreos/go-oidc/v3/oidc/oidctest"
-
 	"paas/api"
 	"paas/cluster"
-	"paas/scripts/heldport"
+	"paas/scripts/signintest"
 )
-
-// testProvider is an OpenID Connect provider on loopback with one logged-in user.
-type testProvider struct {
-	*httptest.Server
-	t        *testing.T
-	key      *ecdsa.PrivateKey
-	mu       sync.Mutex
-	claims   map[string]any        // the user's claims; guarded by mu
-	requests map[string]url.Values // authorization requests by code; guarded by mu
-}
-
-const testClientID, testClientSecret = "paas", "a-secret-of-the-client"
-
-func newTestProvider(t *testing.T) *testProvider {
-	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := &testProvider{t: t, key: key, requests: map[string]url.Values{}}
-	describes := &oidctest.Server{PublicKeys: []oidctest.PublicKey{{PublicKey: key.Public(), KeyID: "1",
-		Algorithm: "ES256"}}, Algorithms: []string{"ES256"}}
-	mux := http.NewServeMux()
-	mux.Handle("/", describes)
-	mux.HandleFunc("GET /auth", p.login)
-	mux.HandleFunc("POST /token", p.token)
-	p.Server = heldport.Server(t, mux)
-	t.Cleanup(p.Close)
-	describes.SetIssuer(p.URL)
-	p.setClaims(nil)
-	return p
-}
-
-// setClaims changes the user's claims. A nil value removes a claim.
-func (p *testProvider) setClaims(changes map[string]any) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.claims = map[string]any{"sub": "42", "email": "Maria@example.com", "email_verified": true, "name": "Maria Silva",
-		"groups": []string{"devs", "all"}}
-	maps.Copy(p.claims, changes)
-	maps.DeleteFunc(p.claims, func(_ string, v any) bool { return v == nil })
-}
-
-// login redirects immediately, because the user is logged in.
-func (p *testProvider) login(w http.ResponseWriter, r *http.Request) {
-	q := r.URL.Query()
-	if q.Get("client_id") != testClientID || q.Get("code_challenge_method") != "S256" ||
-		q.Get("response_type") != "code" || !strings.HasPrefix(q.Get("scope"), "openid") {
-		p.t.Errorf("the provider was asked %v", q)
-	}
-	code := rand.Text()
-	p.mu.Lock()
-	p.requests[code] = q
-	p.mu.Unlock()
-	http.Redirect(w, r, q.Get("redirect_uri")+"?"+url.Values{"code": {code}, "state": {q.Get("state")}}.Encode(), http.StatusFound)
-}
-
-// token exchanges a code for an ID token, once.
-func (p *testProvider) token(w http.ResponseWriter, r *http.Request) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	id, secret, _ := r.BasicAuth()
-	q, known := p.requests[r.PostFormValue("code")]
-	delete(p.requests, r.PostFormValue("code"))
-	sum := sha256.Sum256([]byte(r.PostFormValue("code_verifier")))
-	w.Header().Set("Content-Type", "application/json")
-	if !known || id != testClientID || secret != testClientSecret ||
-		base64.RawURLEncoding.EncodeToString(sum[:]) != q.Get("code_challenge") ||
-		r.PostFormValue("redirect_uri") != q.Get("redirect_uri") {
-		w.WriteHeader(http.StatusBadRequest)
-		_, _ = io.WriteString(w, `{"error":"invalid_grant"}`)
-		return
-	}
-	claims := map[string]any{"iss": p.URL, "aud": testClientID, "nonce": q.Get("nonce"), "iat": time.Now().Unix(),
-		"exp": time.Now().Add(time.Minute).Unix()}
-	maps.Copy(claims, p.claims)
-	text, err := json.Marshal(claims)
-	if err != nil {
-		p.t.Error(err)
-	}
-	_ = json.NewEncoder(w).Encode(map[string]any{"access_token": "a", "token_type": "Bearer",
-		"id_token": oidctest.SignIDToken(p.key, "1", "ES256", string(text))})
-}
 
 // browser returns an HTTP client with a cookie jar that trusts h's CA.
 func (h *host) browser() *http.Client {
@@ -142,9 +48,9 @@ func (h *host) visit(b *http.Client, path string) (at *url.URL, status int, text
 }
 
 // useProvider configures p as h's SSO provider.
-func (h *host) useProvider(p *testProvider, change func(*api.SetProvider)) *api.ProviderInfo {
+func (h *host) useProvider(p *signintest.Provider, change func(*api.SetProvider)) *api.ProviderInfo {
 	h.t.Helper()
-	in := api.SetProvider{Issuer: p.URL, Name: "Example ID", ClientID: testClientID, ClientSecret: testClientSecret,
+	in := api.SetProvider{Issuer: p.URL, Name: "Example ID", ClientID: signintest.ClientID, ClientSecret: signintest.ClientSecret,
 		Groups: []cluster.GroupRole{{Group: "devs", Role: cluster.RoleDeveloper}, {Group: "ops", Role: cluster.RoleOperator}}}
 	if change != nil {
 		change(&in)
@@ -166,7 +72,7 @@ func (h *host) role(name cluster.UserName) string {
 
 func TestUsersSignInThroughTheProvider(t *testing.T) {
 	t.Parallel()
-	h, p := newHost(t), newTestProvider(t)
+	h, p := newHost(t), signintest.NewProvider(t)
 	if at, _, text := h.visit(h.browser(), "/login"); at.Path != "/login" || strings.Contains(text, "Sign in with") {
 		t.Errorf("before there is a provider, %s shows %s", at, text)
 	}
@@ -198,17 +104,17 @@ func TestUsersSignInThroughTheProvider(t *testing.T) {
 		t.Errorf("tokens: %+v, %v", tokens, err)
 	}
 
-	p.setClaims(map[string]any{"groups": []string{"ops"}, "email": "new@example.com", "email_verified": false}) // the account is known by its subject now
+	p.SetClaims(map[string]any{"groups": []string{"ops"}, "email": "new@example.com", "email_verified": false}) // the account is known by its subject now
 	if at, _, text := h.visit(h.browser(), "/login/provider"); at.Path != "/" || h.role("maria@example.com") != "operator" {
 		t.Errorf("with another group maria is %s, at %s: %s", h.role("maria@example.com"), at, text)
 	}
-	p.setClaims(map[string]any{"groups": []string{"all", "guests"}})
+	p.SetClaims(map[string]any{"groups": []string{"all", "guests"}})
 	_, status, text = h.visit(h.browser(), "/login/provider")
 	if h.role("maria@example.com") != "none" || status != http.StatusForbidden ||
 		!strings.Contains(text, "in the groups all, guests. Ask an owner of this cluster for a role") {
 		t.Errorf("without a group maria is %s: %d %s", h.role("maria@example.com"), status, text)
 	}
-	if log := h.log.String(); strings.Contains(log, testClientSecret) {
+	if log := h.log.String(); strings.Contains(log, signintest.ClientSecret) {
 		t.Error("the log holds the client's secret")
 	}
 }
@@ -216,7 +122,7 @@ func TestUsersSignInThroughTheProvider(t *testing.T) {
 // Each case changes one claim of a valid response.
 func TestInvalidProviderResponsesAreRefused(t *testing.T) {
 	t.Parallel()
-	h, p := newHost(t), newTestProvider(t)
+	h, p := newHost(t), signintest.NewProvider(t)
 	h.useProvider(p, func(in *api.SetProvider) { in.Default = cluster.RoleViewer })
 	for name, c := range map[string]struct {
 		says map[string]any
@@ -234,7 +140,7 @@ func TestInvalidProviderResponsesAreRefused(t *testing.T) {
 		"a name that is taken": {map[string]any{"email": "scheduler"}, "not valid"},
 		"nobody":               {map[string]any{"sub": ""}, "did not identify you"},
 	} {
-		p.setClaims(c.says)
+		p.SetClaims(c.says)
 		if at, status, text := h.visit(h.browser(), "/login/provider"); !strings.Contains(text, c.want) || status/100 != 4 ||
 			!strings.Contains(text, "Password") {
 			t.Errorf("%s leads to %s, %d: %s", name, at, status, text)
@@ -243,7 +149,7 @@ func TestInvalidProviderResponsesAreRefused(t *testing.T) {
 	if people, err := h.client.Users(t.Context()); err != nil || len(people) != 0 {
 		t.Errorf("people: %+v, %v", people, err)
 	}
-	p.setClaims(map[string]any{"email_verified": nil})
+	p.SetClaims(map[string]any{"email_verified": nil})
 	h.useProvider(p, func(in *api.SetProvider) { in.TrustEmail, in.ClientSecret = true, "" }) // the secret stays
 	if at, _, text := h.visit(h.browser(), "/login/provider"); at.Path != "/" {
 		t.Errorf("with trusted addresses the login leads to %s: %s", at, text)
@@ -252,7 +158,7 @@ func TestInvalidProviderResponsesAreRefused(t *testing.T) {
 
 func TestProviderResponsesWorkOnceAndInOneBrowser(t *testing.T) {
 	t.Parallel()
-	h, p := newHost(t), newTestProvider(t)
+	h, p := newHost(t), signintest.NewProvider(t)
 	h.useProvider(p, nil)
 	b := h.browser()
 	var answer *url.URL
@@ -297,7 +203,7 @@ func TestProviderResponsesWorkOnceAndInOneBrowser(t *testing.T) {
 // Users from before SSO was configured, including an owner, keep their password logins.
 func TestPasswordsWorkWithoutTheProvider(t *testing.T) {
 	t.Parallel()
-	h, p := newHost(t), newTestProvider(t)
+	h, p := newHost(t), signintest.NewProvider(t)
 	ctx := t.Context()
 	maria := h.invite(api.CreateUser{Name: "maria@example.com", Role: cluster.RoleOwner})
 	if err := maria.ChangePassword(ctx, api.ChangePassword{New: "correct horse battery"}); err != nil {
@@ -308,7 +214,7 @@ func TestPasswordsWorkWithoutTheProvider(t *testing.T) {
 		t.Errorf("the last owner is %s at %s: %s", h.role("maria@example.com"), at, text)
 	}
 
-	p.setClaims(map[string]any{"sub": "43", "email": "sam@example.com"})
+	p.SetClaims(map[string]any{"sub": "43", "email": "sam@example.com"})
 	b := h.browser()
 	h.visit(b, "/login/provider")
 	address, err := url.Parse("https://" + h.server.Addr().String())
@@ -349,7 +255,7 @@ func TestPasswordsWorkWithoutTheProvider(t *testing.T) {
 // An SSO user approves a device code.
 func TestSSOUsersLogInFromTheCLI(t *testing.T) {
 	t.Parallel()
-	h, p := newHost(t), newTestProvider(t)
+	h, p := newHost(t), signintest.NewProvider(t)
 	h.useProvider(p, func(in *api.SetProvider) { in.Session = time.Hour })
 	ctx := t.Context()
 	started, err := h.as("").StartDevice(ctx, api.StartDevice{Name: "laptop"})

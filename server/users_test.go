@@ -247,7 +247,7 @@ owner app: set-access remove-access
 none public: healthz join check-join create-session finish-session ask-passkey use-passkey start-device get-device-token list-sign-in-ways begin-sign-in finish-sign-in
 none public: exchange-id-token
 owner cluster own: create-ci-rule add-ssh-key
-viewer any own: show-ssh
+viewer any own: show-ssh create-visit
 developer cluster: show-github-app list-github-repositories inspect-repository
 owner cluster: create-github-manifest create-github-app remove-github-app
 none once: login

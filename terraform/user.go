@@ -24,7 +24,7 @@ func newUser() resource.Resource {
 		schema: schema.Schema{Description: "A user, who then needs an invitation or SSO.", Attributes: map[string]schema.Attribute{
 			"name":      replacing(required("An email address or a short name.")),
 			"full_name": optional("The name to show."),
-			"role":      optional("The role in the whole cluster: viewer, developer, operator or owner; by default none."),
+			"role":      optional("The role in the whole cluster: visitor, viewer, developer, operator or owner; by default none."),
 			"apps":      schema.MapAttribute{Optional: true, ElementType: types.StringType, Description: "Higher roles by app."},
 		}}}
 }

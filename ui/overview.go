@@ -20,6 +20,10 @@ import (
 )
 
 func overview(ctx context.Context, v *web.Visit) (*web.View, error) {
+	if v.OnlyVisits() {
+		return web.OutcomeView(v.ClusterView("", "Overview", "/"), &web.Outcome{Heading: "You are signed in",
+			Line: "Open the address of the app that you were invited to. Your role is " + v.Actor.EffectiveRights().String() + "."}, ""), nil
+	}
 	f, err := loadOverview(ctx, v)
 	if err != nil {
 		return nil, err

@@ -97,6 +97,12 @@ func (f *Fake) RemoveAccess(ctx context.Context, app cluster.AppName, name clust
 	return err
 }
 
+// CreateVisit returns the requested URL.
+func (f *Fake) CreateVisit(ctx context.Context, in api.CreateVisit) (*api.Visit, error) {
+	_, err := f.read(ctx, "CreateVisit", in.App)
+	return &api.Visit{URL: in.URL}, err
+}
+
 // token records a call and returns t as a new token.
 func (f *Fake) token(ctx context.Context, t cluster.Token, c ...any) (*api.NewToken, error) {
 	d, err := f.read(ctx, c...)

@@ -160,6 +160,9 @@ var manifestColumns = map[string]column{
 	"Processes.Traffic.MaxConnections": text("[process.web.traffic]\nmax_connections = %s\n", never, nil),
 	"Processes.Traffic.Headers": text("[process.web.traffic]\nheaders = [%s]\n",
 		valid(func(s string) error { _, err := cluster.ParseHeaders([]string{s}); return err }), nil, ""),
+	"Processes.Traffic.Except": text("[process.web.traffic]\nsign_in = true\nexcept = [%s]\n",
+		valid(func(s string) error { _, err := cluster.ParseExceptions([]string{s}); return err }), nil, ""),
+	"Processes.Traffic.SignIn": text("[process.web.traffic]\nsign_in = %s\n", never, nil, "true"),
 	"Processes.Traffic.Sticky": text("[process.web.traffic]\nsticky = %s\n", never, nil, "true"),
 	"Processes.Autoscale.Idle": text("[process.web.autoscale]\nidle = %s\n", never, nil),
 }

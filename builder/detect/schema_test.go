@@ -16,6 +16,7 @@ var companions = map[string]string{
 	`build.method="image"`:             `image = "blog"`,
 	`build.method="buildpacks"`:        `builder = "builder"`,
 	`process.web.check.kind="command"`: `command = "true"`,
+	"process.web.traffic.except":       "sign_in = true",
 	"deploy.canary_time":               "canary = 10",
 	"process.web.autoscale.idle":       "min = 0",
 	"process.web.autoscale.query":      "target = 1",

@@ -16,6 +16,10 @@ func readTraffic(process tomlTable, of cluster.ProcessType) *cluster.TrafficRule
 	rules := &cluster.TrafficRules{}
 	t.decode(schema.Traffic(), rules)
 	rules.Uncached = t.has("cache") && !rules.Cached
+	if t.r.err == nil && t.has("sign_in") && !rules.SignIn {
+		t.failHint("sign_in", "remove the key, deploy, and run: paas traffic unset sign-in",
+			"sign-in cannot be turned off here, so that no deployment or rollback makes an app public")
+	}
 	if t.r.err == nil {
 		process.check("traffic", rules.ValidateFor(of))
 	}

@@ -273,6 +273,11 @@ func Traffic() []Key {
 		{Name: "headers", Field: "Headers", Type: List, Example: `["X-Frame-Options: DENY"]`,
 			Convert: func(lines any) (any, error) { return cluster.ParseHeaders(lines.([]string)) },
 			Doc:     "Headers that are set in each response."},
+		{Name: "sign_in", Field: "SignIn", Type: Boolean, Example: "true",
+			Doc: "Admit only users with a role in the app. It stays on until paas traffic unset sign-in."},
+		{Name: "except", Field: "Except", Type: List, Example: `["/webhooks"]`,
+			Convert: func(paths any) (any, error) { return cluster.ParseExceptions(paths.([]string)) },
+			Doc:     "Path prefixes that need no sign-in."},
 	}
 }
 

@@ -22,7 +22,7 @@ func AccessVerb() *command.Verb {
 				Needs: command.NeedsApp, Run: listAccess, Examples: []string{"paas access list -a blog"}},
 			{Name: "add", Aliases: []string{"set"}, Summary: "grant a user a role in an app",
 				Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: addAccess,
-				Flags: []cli.Flag{&cli.StringFlag{Name: "role", Usage: "`ROLE`: viewer, developer, operator or owner",
+				Flags: []cli.Flag{&cli.StringFlag{Name: "role", Usage: "`ROLE`: visitor, viewer, developer, operator or owner",
 					Value: "developer"}},
 				About: "New users are invited. The last line of the output is the user's login command. If they have no\n" +
 					"login yet, it contains a one-time token, so send it privately.",

@@ -20,8 +20,8 @@ func UsersVerb() *command.Verb {
 	return &command.Verb{Name: "users", Aliases: []string{"user"}, Group: command.GroupOperate,
 		Summary: "manage users and their cluster-wide roles",
 		About: "ROLE is viewer (read-only), developer (deploy, scale, configure), operator (also manage nodes,\n" +
-			"certificates and alerts, and destroy apps) or owner (everything). For per-app roles, see paas\n" +
-			"access.",
+			"certificates and alerts, and destroy apps) or owner (everything). A visitor can only open apps\n" +
+			"that require sign-in. For per-app roles, see paas access.",
 		Examples: []string{"paas users", "paas users invite maria@example.com --role developer"},
 		Verbs: []*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list users", Needs: command.NeedsServer,
@@ -32,7 +32,7 @@ func UsersVerb() *command.Verb {
 					"once, expires after 7 days, and signs the user in to the dashboard to choose a password. For a user\n" +
 					"who already has a role, omit --role to get a password reset link.",
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "role", Usage: "`ROLE`: viewer, developer, operator or owner"},
+					&cli.StringFlag{Name: "role", Usage: "`ROLE`: visitor, viewer, developer, operator or owner"},
 					&cli.StringSliceFlag{Name: "app", Aliases: []string{"a"},
 						Usage: "`APP`: grant the role only in this app; repeatable"},
 					&cli.StringFlag{Name: "full-name", Usage: "`NAME`: the user's display name"},
@@ -41,7 +41,7 @@ func UsersVerb() *command.Verb {
 			{Name: "set", Summary: "change a user's role or name, effective immediately", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsServer, Changes: true, Run: setUser,
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "role", Usage: "`ROLE`: none, viewer, developer, operator or owner"},
+					&cli.StringFlag{Name: "role", Usage: "`ROLE`: none, visitor, viewer, developer, operator or owner"},
 					&cli.StringFlag{Name: "full-name", Usage: "`NAME`: the user's display name"},
 					&cli.BoolFlag{Name: "unlink",
 						Usage: "unlink the SSO account; the next one with the same email address is linked instead"},

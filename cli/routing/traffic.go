@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -25,6 +26,8 @@ func TrafficVerb() *command.Verb {
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "basic-auth",
 						Usage: "`USER[:PASSWORD]`: require basic auth; an omitted password is generated and shown once"},
+					&cli.BoolFlag{Name: "sign-in", Usage: "admit only users with a role in the app, who sign in as on the dashboard"},
+					&cli.StringSliceFlag{Name: "except", Usage: "`PATHS`: all path prefixes that need no sign-in, such as /webhooks"},
 					&cli.StringSliceFlag{Name: "allow",
 						Usage: "`ADDRESSES`: IP allowlist, such as 192.0.2.7, 192.0.2.0/24 or 2001:db8::/32"},
 					&cli.StringSliceFlag{Name: "deny", Usage: "`ADDRESSES`: IP denylist; overrides --allow"},
@@ -39,7 +42,7 @@ func TrafficVerb() *command.Verb {
 					&cli.StringSliceFlag{Name: "header", Usage: "`HEADER`: set a response header, as 'Name: value'; 'Name:' removes the rule"},
 				}, Examples: []string{"paas traffic set --basic-auth staging",
 					"paas traffic set --allow 192.0.2.0/24,2001:db8::/32", "paas traffic set --rate 20/s --sticky",
-					"paas traffic set --timeout 5m --idle-timeout 10m"}},
+					"paas traffic set --timeout 5m --idle-timeout 10m", "paas traffic set --sign-in --except /webhooks"}},
 			{Name: "unset", Aliases: []string{"rm"}, Summary: "remove traffic rules", Args: "RULE...",
 				Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true, Run: unsetTraffic,
 				About:    "RULE is one of: " + strings.Join(trafficRules, ", ") + ".",
@@ -49,7 +52,7 @@ func TrafficVerb() *command.Verb {
 
 // trafficRules names the rules as their flags do.
 var trafficRules = []string{"basic-auth", "allow", "deny", "rate", "sticky", "cache",
-	"timeout", "idle-timeout", "max-body", "max-connections", "header"}
+	"timeout", "idle-timeout", "max-body", "max-connections", "header", "sign-in", "except"}
 
 func showTraffic(ctx context.Context, in *command.Invocation) error {
 	info, err := in.Client.Traffic(ctx, in.App)
@@ -81,6 +84,12 @@ func trafficFields(t *cluster.TrafficRules) (fields [][2]string) {
 		if f[1] != "" {
 			fields = append(fields, f)
 		}
+	}
+	if t.SignIn {
+		fields = append(fields, [2]string{"sign-in", "yes"})
+	}
+	if len(t.Except) > 0 {
+		fields = append(fields, [2]string{"except", strings.Join(t.Except, ", ")})
 	}
 	return append(fields, t.HTTPSettings()...)
 }
@@ -124,7 +133,7 @@ func setTraffic(ctx context.Context, in *command.Invocation) error {
 		on := word == "on"
 		change.Cache, change.CacheAll = &on, &on
 	}
-	if err := readHTTPFlags(in, &change); err != nil {
+	if err := cmp.Or(readHTTPFlags(in, &change), readSignInFlags(in, &change)); err != nil {
 		return err
 	}
 	if change == (api.ChangeTraffic{}) {
@@ -159,6 +168,21 @@ func readHTTPFlags(in *command.Invocation, change *api.ChangeTraffic) error {
 	return nil
 }
 
+func readSignInFlags(in *command.Invocation, change *api.ChangeTraffic) error {
+	if in.IsSet("sign-in") {
+		change.SignIn = new(in.Bool("sign-in"))
+	}
+	if !in.IsSet("except") {
+		return nil
+	}
+	paths, err := cluster.ParseExceptions(in.StringSlice("except"))
+	if err == nil && len(paths) == 0 {
+		return cluster.Invalid("except", "--except needs a path").WithHint("to remove all exceptions: paas traffic unset except")
+	}
+	change.Except = &paths
+	return err
+}
+
 func unsetTraffic(ctx context.Context, in *command.Invocation) error {
 	var change api.ChangeTraffic
 	for _, word := range in.Args {
@@ -177,6 +201,10 @@ func unsetTraffic(ctx context.Context, in *command.Invocation) error {
 			change.Cache, change.CacheAll = new(true), new(false)
 		case "timeout", "idle-timeout", "max-body", "max-connections":
 			*change.Limits()[word] = new(string)
+		case "sign-in":
+			change.SignIn = new(false)
+		case "except":
+			change.Except = &[]string{}
 		case "header":
 			change.Headers = &[]string{}
 		default:

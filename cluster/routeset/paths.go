@@ -7,7 +7,8 @@ import (
 )
 
 // SplitPaths separates all routes of the host names that have a path from the rest. A router that does not know paths
-// may get only the rest: it would send all requests for such a host name to one of its apps.
+// may get only the rest: it would send all requests for such a host name to one of its apps. Host names with sign-in
+// are separated too, because that router would admit everyone.
 func (s Set) SplitPaths() (rest Set, withPaths []cluster.Route) {
 	if s.paths == 0 {
 		return s, nil
@@ -15,7 +16,7 @@ func (s Set) SplitPaths() (rest Set, withPaths []cluster.Route) {
 	hosts := map[cluster.Hostname]bool{}
 	for app := range s.All() {
 		for _, rt := range app.Routes {
-			if rt.Path != "" {
+			if needsLevelRouting(&rt) {
 				hosts[rt.Host] = true
 			}
 		}
@@ -62,9 +63,12 @@ func countPaths(r *cluster.AppRoutes) (n int) {
 		return 0
 	}
 	for i := range r.Routes {
-		if r.Routes[i].Path != "" {
+		if needsLevelRouting(&r.Routes[i]) {
 			n++
 		}
 	}
 	return n
 }
+
+// needsLevelRouting reports whether a router below cluster.LevelRouting must not serve rt.
+func needsLevelRouting(rt *cluster.Route) bool { return rt.Path != "" || rt.Traffic.RequiresSignIn() }

@@ -14,7 +14,7 @@ type Set struct {
 	Domain cluster.Hostname
 
 	apps  radix.Tree[cluster.AppName, cluster.AppRoutes]
-	paths int // the number of routes with a path
+	paths int // the number of routes with a path or sign-in
 }
 
 // With returns s with the given routes for an app; nil removes the app. If they are equal to those in s, the result is
@@ -66,7 +66,7 @@ func FromTable(t *cluster.RouteTable) Set {
 	for _, rt := range t.Routes {
 		r := of(rt.App)
 		r.Routes = append(r.Routes, rt)
-		if rt.Path != "" {
+		if needsLevelRouting(&rt) {
 			s.paths++
 		}
 	}
@@ -90,6 +90,6 @@ func equalRoute(x, y cluster.Route) bool {
 		x.Certificate == y.Certificate && x.Ends == y.Ends && x.Idle == y.Idle && x.Stopped == y.Stopped &&
 		x.Redirect == y.Redirect && x.Maintenance == y.Maintenance && x.Wakes == y.Wakes && x.Grows == y.Grows &&
 		x.Edition == y.Edition && x.Static == y.Static && x.NoIndex == y.NoIndex && x.PasswordHash == y.PasswordHash &&
-		x.Path == y.Path && x.Strip == y.Strip && x.RedirectURL == y.RedirectURL &&
+		x.Path == y.Path && x.Strip == y.Strip && x.RedirectURL == y.RedirectURL && x.SignIn.Same(y.SignIn) &&
 		x.Canary.Same(y.Canary) && cluster.SameTraffic(x.Traffic, y.Traffic) && slices.Equal(x.Upstreams, y.Upstreams)
 }

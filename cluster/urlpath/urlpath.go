@@ -22,9 +22,7 @@ func HasPrefix(path, prefix string) bool {
 // follows a semicolon, a space or a control character in a segment.
 func Ambiguous(path string) bool {
 	dots := 0 // in the segment so far, or -1 after any other character
-	for path != "" {
-		var c byte
-		c, path = decodeFirst(path)
+	for _, c := range []byte(decodeFully(path)) {
 		separator := c == '/' || c == '\\'
 		endsName := separator || c == ';' || c == '?' || c == '#' || c <= ' '
 		switch {
@@ -41,18 +39,24 @@ func Ambiguous(path string) bool {
 	return dots == 1 || dots == 2
 }
 
-// decodeFirst returns the first decoded byte of s, and the rest of s. Both
-// "%2E" and "%252E" are a dot.
-func decodeFirst(s string) (c byte, rest string) {
-	c, rest = s[0], s[1:]
-	for c == '%' && len(rest) >= 2 {
-		high, low := hexValue(rest[0]), hexValue(rest[1])
-		if high < 0 || low < 0 {
-			break
-		}
-		c, rest = byte(high<<4|low), rest[2:]
+// decodeFully decodes s until no escape is left. "%2E", "%252E" and "%25%32%45"
+// are all a dot.
+func decodeFully(s string) string {
+	if !strings.Contains(s, "%") {
+		return s
 	}
-	return c, rest
+	out := make([]byte, 0, len(s))
+	for i := range len(s) {
+		out = append(out, s[i])
+		for n := len(out); n >= 3 && out[n-3] == '%'; n = len(out) {
+			high, low := hexValue(out[n-2]), hexValue(out[n-1])
+			if high < 0 || low < 0 {
+				break
+			}
+			out = append(out[:n-3], byte(high<<4|low))
+		}
+	}
+	return string(out)
 }
 
 // hexValue returns the value of a hexadecimal digit, or -1.

@@ -30,8 +30,9 @@ func TestAPublicServiceNeverLosesTheAccessRuleOfALabel(t *testing.T) {
 	const middleware, router = "traefik.http.middlewares.m.", "traefik.http.routers.r."
 	const other = "  b: {image: x, labels: [traefik.http.middlewares.zip.compress=true, traefik.http.middlewares.staff.basicauth.users=x]}"
 	for keys, want := range map[string]restriction{
-		"labels: [" + middleware + "basicAuth.users=hunter2]":         byPassword,
-		"deploy: {labels: [" + middleware + "forwardauth.address=x]}": byOther,
+		"labels: [" + middleware + "basicAuth.users=hunter2]":                 byPassword,
+		"deploy: {labels: [" + middleware + "forwardauth.address=x]}":         bySignIn,
+		"labels: {caddy.forward_auth: x}\nx-paas: {traffic: {sign_in: true}}": "",
 		"label_file: labels": byAddress,
 		"labels: ['" + router + "middlewares=zip, staff@docker']":      byPassword,
 		"labels: [" + router + "middlewares=sso@file]":                 byOther,

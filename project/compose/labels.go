@@ -21,6 +21,7 @@ type restriction string
 
 const (
 	byPassword restriction = "requires a password"
+	bySignIn   restriction = "requires a sign-in"
 	byAddress  restriction = "restricts client addresses"
 	byRate     restriction = "limits the request rate"
 	byOther    restriction = "may restrict access"
@@ -31,7 +32,7 @@ var (
 	middlewareRE = cluster.Pattern(`^traefik\.(?:http|tcp)\.middlewares\.([^.]+)\.([^.]+)`)
 	routerRE     = cluster.Pattern(`^traefik\.(?:http|tcp)\.routers\.[^.]+\.(middlewares|rule|tls\.options)`)
 	otherProxyRE = cluster.Pattern(`^(?:caddy(?:_\d+)?|traefik(?:\.[^.]+)?\.frontend)(\..*)`)
-	directiveRE  = cluster.Pattern(`[._ ](basic_?auth|auth\.basic|auth|authorize|whitelist|remote_ip|client_ip|rate_?limit|import|abort)`)
+	directiveRE  = cluster.Pattern(`[._ ](basic_?auth|forward_auth|auth\.forward|auth\.basic|auth|authorize|whitelist|remote_ip|client_ip|rate_?limit|import|abort)`)
 	matcherRE    = cluster.Pattern(`(Headers?|Query|Method)(Regexp)?\(|!`)
 )
 
@@ -77,6 +78,8 @@ func restrictionOf(kind string) restriction {
 		return byPassword
 	case among("ipallowlist ipwhitelist whitelist remote_ip client_ip", kind):
 		return byAddress
+	case among("forwardauth forward_auth auth.forward", kind):
+		return bySignIn
 	case among("ratelimit rate_limit", kind):
 		return byRate
 	case among(harmlessMiddlewares, kind):
@@ -121,7 +124,7 @@ func (l *loader) restrictions(name, value string) (all []restriction) {
 // may be password hashes.
 func (s *service) reviewLabels() {
 	traffic := cmp.Or(s.process.Traffic, &cluster.TrafficRules{})
-	done := map[restriction]bool{"": true, byAddress: len(traffic.Allow) > 0, byRate: traffic.Rate != cluster.Rate{}}
+	done := map[restriction]bool{"": true, bySignIn: traffic.SignIn, byAddress: len(traffic.Allow) > 0, byRate: traffic.Rate != cluster.Rate{}}
 	report := s.note
 	if s.processType() == cluster.ProcessWeb || len(s.out.Ports) > 0 {
 		report = s.refuse
@@ -143,10 +146,13 @@ func (s *service) replacement(r restriction) string {
 	case byPassword:
 		return fmt.Sprintf("apply with x-paas: {public: false}, set a password, and then remove that key and the label: "+
 			"paas traffic set --basic-auth USER -a %s", s.out.App)
+	case bySignIn:
+		return "admit only users with a role in the app, with x-paas: {traffic: {sign_in: true}}"
 	case byAddress:
 		return "list the addresses in x-paas: {traffic: {allow: [192.0.2.0/24]}}"
 	case byRate:
 		return "set the limit in x-paas: {traffic: {rate: 20/s}}"
 	}
-	return "keep the service private with x-paas: {public: false}, or remove the label; for access rules, see: paas help traffic"
+	return "keep the service private with x-paas: {public: false}, or remove the label; " +
+		"for sign-in and other access rules, see: paas help traffic"
 }

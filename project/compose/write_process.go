@@ -129,11 +129,14 @@ func writeTraffic(t *cluster.TrafficRules) *mapping {
 	if t == nil {
 		return m
 	}
-	if m.export(schema.Traffic(), *t, "sticky rate cache max_body").put("sticky", t.Sticky); t.Rate.Requests != 0 {
+	if m.export(schema.Traffic(), *t, "sticky rate cache max_body sign_in").put("sticky", t.Sticky); t.Rate.Requests != 0 {
 		m.put("rate", t.Rate.String())
 	}
 	if t.Cached || t.Uncached {
 		m.put("cache", t.Cached)
+	}
+	if t.SignIn {
+		m.put("sign_in", true)
 	}
 	return m.set("max_body", t.HTTPSetting("max-body"))
 }

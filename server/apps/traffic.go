@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"net/netip"
+	"slices"
 	"unicode/utf8"
 
 	"paas/api"
@@ -113,6 +114,27 @@ func notesOn(ctx context.Context, st *cluster.State, app *cluster.App, info *api
 	}
 	if info.Timeout != was.Timeout {
 		notes = append(notes, releaseplan.DrainWarnings(st, app, info.Timeout)...)
+	}
+	return append(notes, signInNotes(st, app, info.TrafficRules, was)...)
+}
+
+// signInNotes returns warnings about other settings that undo or bypass sign-in.
+func signInNotes(st *cluster.State, app *cluster.App, now, was cluster.TrafficRules) (notes []string) {
+	changed := now.SignIn != was.SignIn || !slices.Equal(now.Except, was.Except)
+	if r, err := st.Release(app.Name, app.Current); changed && err == nil && r.Processes[cluster.ProcessWeb].Traffic.RequiresSignIn() {
+		notes = append(notes, "the next deployment will restore sign_in and except from paas.toml or x-paas")
+	}
+	if !now.SignIn {
+		return notes
+	}
+	if now.User != "" && (changed || was.User == "") {
+		notes = append(notes, "all paths also require the basic auth password; to remove it: paas traffic unset basic-auth")
+	}
+	if now.Cached && (changed || !was.Cached) {
+		notes = append(notes, "routers cache no responses while the app requires sign-in")
+	}
+	if changed && len(app.Ports) > 0 {
+		notes = append(notes, "sign-in does not protect the app's public ports; list them with: paas ports")
 	}
 	return notes
 }

@@ -156,7 +156,7 @@ func selectRule(st *cluster.State, rules []*cluster.Token, id *idtoken.Token, no
 		switch {
 		case rule.Expired(now):
 			why = "expired on " + rule.ExpiresAt.Format(time.DateOnly)
-		case st.RightsOf(rule).Highest() == cluster.RoleNone:
+		case st.RightsOf(rule).Highest() < cluster.RoleViewer:
 			why = "belongs to a user who no longer has access"
 		}
 		if why != "" {

@@ -38,5 +38,5 @@ func pathWarning(st *cluster.State, d cluster.Domain) string {
 
 // restricted reports whether an app admits only some visitors.
 func restricted(app *cluster.App) bool {
-	return app != nil && app.Traffic != nil && (app.Traffic.User != "" || len(app.Traffic.Allow) > 0)
+	return app != nil && app.Traffic != nil && (app.Traffic.SignIn || app.Traffic.User != "" || len(app.Traffic.Allow) > 0)
 }

@@ -36,6 +36,9 @@ type Assigner struct {
 	coverage   cluster.Coverage
 	children   map[cluster.AppName]bool // the apps whose routes depend on a parent
 	routers    map[cluster.NodeID]bool
+	// signInApps are the apps that require sign-in, and dashboard is the URL in their routes.
+	signInApps appSet
+	dashboard  string
 	// roster lists the cluster's nodes.
 	roster *cluster.Roster
 	// envs caches the decrypted config of the releases in use. Releases are immutable, so the pointer is the key.
@@ -56,7 +59,7 @@ func NewAssigner(c *control.Plane) *Assigner {
 	return &Assigner{
 		Plane: c, links: map[cluster.AppName]appLinks{}, linkedFrom: map[cluster.AppName][]cluster.AppName{},
 		nodes: map[cluster.NodeID]*nodeAssignments{}, routes: &routeset.Set{},
-		children: map[cluster.AppName]bool{}, routers: map[cluster.NodeID]bool{},
+		children: map[cluster.AppName]bool{}, routers: map[cluster.NodeID]bool{}, signInApps: appSet{},
 		envs: map[*cluster.Release]map[string]cluster.Redacted{}, files: map[*cluster.Release][]mesh.File{},
 	}
 }

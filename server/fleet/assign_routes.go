@@ -13,7 +13,7 @@ func (a *Assigner) refreshRoutes(d cluster.Diff, apps appSet) {
 	next := *a.routes
 	next.Domain = a.state.Settings().Domain
 	for app := range apps {
-		next = next.With(app, a.state.RoutesOf(app, a.coverage))
+		next = next.With(app, a.routesOf(app))
 	}
 	if next == *a.routes && next.Index > 0 && lastWebChange(d) <= next.Index {
 		return
@@ -42,6 +42,7 @@ func (a *Assigner) addDependentRoutes(d cluster.Diff, apps appSet) {
 		maps.Copy(apps, a.children)
 	}
 	a.addPathDependents(d, apps)
+	a.addSignInDependents(d, apps)
 	if d.CertificatesChanged() || d.BaseDomainsChanged() {
 		a.coverage = a.state.Coverage()
 		for r := range a.routes.All() {

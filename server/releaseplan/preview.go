@@ -65,6 +65,9 @@ func Describe(before, after *cluster.State, name cluster.AppName) *api.Preview {
 		}
 	}
 	p.Changes, p.Warnings = all, append(SeedWarnings(was.release, now.mounts, all), changedJobWarnings(was, now)...)
+	if requiresSignIn(was.release) && !requiresSignIn(now.release) {
+		p.Warnings = append(p.Warnings, "removing sign_in does not turn sign-in off; to do that: paas traffic unset sign-in -a "+string(was.release.App))
+	}
 	for _, t := range slices.Sorted(maps.Keys(was.release.Processes)) {
 		if n := was.app.Quantity(t); n > 0 && (p.Release != 0 || now.app.Generation[t] != was.app.Generation[t]) {
 			p.Replaced += n
@@ -92,4 +95,8 @@ func sideOf(st *cluster.State, name cluster.AppName) side {
 	r := *currentRelease(st, app)
 	r.Config = app.Config
 	return side{st, app, &r, MountsOf(st, name, slices.Sorted(maps.Keys(r.Processes)))}
+}
+
+func requiresSignIn(r *cluster.Release) bool {
+	return r != nil && r.Processes[cluster.ProcessWeb].Traffic.RequiresSignIn()
 }

@@ -66,7 +66,7 @@ func (p permission) checkOverlap(t *cluster.Token, now time.Time) error {
 	}
 	for other := range p.state.Tokens() {
 		if other.CI == nil || other.User == t.User || other.Expired(now) || !t.CI.Overlaps(other.CI) ||
-			p.state.RightsOf(other).Highest() == cluster.RoleNone {
+			p.state.RightsOf(other).Highest() < cluster.RoleViewer {
 			continue
 		}
 		refused := cluster.Conflict("ci_rule", "CI rule %s was not created", t.Name)

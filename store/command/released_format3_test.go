@@ -48,6 +48,8 @@ var addedSinceFormat3 = map[string]string{
 	"cluster.TrafficRules.idle_timeout_ns": "CheckLevel refuses rules with it below level 5",
 	"cluster.TrafficRules.max_body_bytes":  "CheckLevel refuses rules with it below level 5",
 	"cluster.TrafficRules.max_connections": "CheckLevel refuses rules with it below level 5",
+	"cluster.TrafficRules.sign_in":         "CheckLevel refuses rules with it below level 5",
+	"cluster.TrafficRules.except":          "CheckLevel refuses rules with it below level 5",
 	"cluster.TrafficRules.headers":         "CheckLevel refuses rules with it below level 5",
 	"cluster.Container.seeded_mounts":      "CheckLevel refuses a release with it below level 5",
 	"cluster.ReviewHead.unverified":        "CheckLevel refuses a RecordReviews with it below level 5",

@@ -58,7 +58,7 @@ func (c SetTraffic) apply(d *cluster.Draft) (Outcome, error) {
 }
 
 // adoptTraffic applies the rules of the release r that now serves. If it has none, the rules that users set by command
-// apply. The password is kept.
+// apply. The password is kept, and so is sign-in unless r has it.
 func adoptTraffic(b By, d *cluster.Draft, r *cluster.Release, app *cluster.App) {
 	var was cluster.TrafficRules
 	if app.Traffic != nil {
@@ -76,6 +76,9 @@ func adoptTraffic(b By, d *cluster.Draft, r *cluster.Release, app *cluster.App) 
 		app.OwnTraffic, word = nil, sentence(d, "traffic.set/no-rules", r.Version)
 	}
 	now.User, now.PasswordHash = was.User, was.PasswordHash
+	if !now.SignIn {
+		now.SignIn, now.Except = was.SignIn, was.Except
+	}
 	if app.Traffic = nil; !now.Empty() {
 		app.Traffic = &now
 	}

@@ -17,8 +17,8 @@ import (
 const (
 	// providerNameTimeout bounds how long the login page waits for the provider's name.
 	providerNameTimeout = 4 * time.Second
-	// maxReturn limits the return URL in a cookie, in bytes.
-	maxReturn = 1000
+	// maxReturn limits the return URL in a cookie, in bytes. Routers keep to it when they send a visitor here.
+	maxReturn = 2000
 )
 
 // providerName returns the identity provider's name for the login page. On an error it returns "", since passwords

@@ -173,6 +173,8 @@ type loginPage struct {
 	// Provider names the identity provider to offer; "" if there is none.
 	Provider string
 	Theme    string
+	// Continue is the URL of an app that the browser is about to open.
+	Continue string
 }
 
 func (h handler) renderLogin(w http.ResponseWriter, r *http.Request, status int, page loginPage) {

@@ -15,7 +15,7 @@ import (
 
 // roles returns the roles that a form offers, the lowest first.
 func roles() []cluster.Role {
-	return []cluster.Role{cluster.RoleViewer, cluster.RoleDeveloper, cluster.RoleOperator, cluster.RoleOwner}
+	return []cluster.Role{cluster.RoleVisitor, cluster.RoleViewer, cluster.RoleDeveloper, cluster.RoleOperator, cluster.RoleOwner}
 }
 
 type usersPage struct {

@@ -24,12 +24,8 @@ func changeTraffic(ctx context.Context, v *web.Visit) (string, error) {
 	return settings(v), err
 }
 
-// changeLimits sets the timeouts, limits and response headers, and shows the server's warnings.
+// changeLimits sets the timeouts, limits and response headers.
 func changeLimits(ctx context.Context, v *web.Visit) (*web.View, error) {
-	a, err := v.App(ctx)
-	if err != nil {
-		return nil, err
-	}
 	change := api.ChangeTraffic{Headers: &[]string{}}
 	for name, field := range change.Limits() {
 		*field = new(strings.TrimSpace(v.Request.PostFormValue(name)))
@@ -39,11 +35,29 @@ func changeLimits(ctx context.Context, v *web.Visit) (*web.View, error) {
 			*change.Headers = append(*change.Headers, line)
 		}
 	}
+	return saveTraffic(ctx, v, change, "Limits and headers saved")
+}
+
+// changeSignIn turns sign-in off, or on with its exceptions.
+func changeSignIn(ctx context.Context, v *web.Visit) (*web.View, error) {
+	if v.Request.PostFormValue("off") != "" {
+		return saveTraffic(ctx, v, api.ChangeTraffic{SignIn: new(false)}, "Sign-in is off")
+	}
+	paths := strings.Fields(strings.ReplaceAll(v.Request.PostFormValue("except"), ",", " "))
+	return saveTraffic(ctx, v, api.ChangeTraffic{SignIn: new(true), Except: &paths}, "Sign-in is required")
+}
+
+// saveTraffic makes a change, and shows the server's warnings.
+func saveTraffic(ctx context.Context, v *web.Visit, change api.ChangeTraffic, heading string) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
 	info, err := v.API.ChangeTraffic(ctx, a.Name, change)
 	if err != nil {
 		return nil, err
 	}
-	o := &web.Outcome{Heading: "Limits and headers saved", Line: "They apply to new requests.", Back: settings(v)}
+	o := &web.Outcome{Heading: heading, Line: "The change applies to new requests.", Back: settings(v)}
 	for _, note := range info.Notes {
 		o.Notes = append(o.Notes, humanize.Capital(note)+".")
 	}

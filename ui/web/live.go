@@ -42,6 +42,10 @@ func (s *Site) live(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	out := &eventWriter{w: w, rc: http.NewResponseController(w), gone: cancel}
 	out.send("retry: 500\n\n")
+	if v.OnlyVisits() {
+		out.beat(ctx)
+		return
+	}
 	var beat sync.WaitGroup
 	var granted sync.Once
 	err = v.API.FollowChanges(ctx, since, func(c cluster.Changes) error {

@@ -50,14 +50,22 @@ func (s *Site) Authenticate(r *http.Request) (*Visit, error) {
 		defer v.mu.Unlock()
 		v.lost = why
 	})
-	g, ctx := errgroup.WithContext(r.Context())
+	g, ctx := new(errgroup.Group), r.Context()
 	g.Go(func() (err error) { v.Actor, err = v.API.Whoami(ctx); return err })
 	g.Go(func() (err error) { v.Status, err = v.API.Status(ctx); return err })
 	err := g.Wait()
 	if cluster.KindOf(err) == cluster.KindUnauthenticated {
 		return v, ErrLoggedOut
 	}
+	if cluster.KindOf(err) == cluster.KindForbidden && v.OnlyVisits() {
+		v.Status, err = &api.ClusterStatus{}, nil
+	}
 	return v, err
+}
+
+// OnlyVisits reports whether the user may open apps that require sign-in, but see nothing of the cluster.
+func (v *Visit) OnlyVisits() bool {
+	return v.Actor != nil && v.Actor.EffectiveRights().Highest() == cluster.RoleVisitor
 }
 
 // AppName returns the name of the app in the URL.

@@ -1,0 +1,73 @@
+package router
+
+import (
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/net/http2"
+)
+
+// recheckInterval is the longest time for which an open request outlasts its visitor's access.
+const recheckInterval = time.Minute
+
+// recheck ends an exchange, such as a WebSocket, that sign-in would no longer admit.
+type recheck struct {
+	mu    sync.Mutex
+	timer *time.Timer // nil after stop; guarded by mu
+}
+
+// startRecheck watches an admitted exchange until it finishes. That includes the long-lived connections of open apps,
+// whose sign-in may be turned on later.
+func (r *Router) startRecheck(ex *exchange, client interface{ Abort() }) {
+	if ex.visitor == nil && ex.longLived == nil {
+		return
+	}
+	path, _, _ := strings.Cut(ex.target(), "?")
+	c := &recheck{}
+	ex.recheck = c
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.timer = time.AfterFunc(recheckInterval, func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		switch {
+		case c.timer == nil:
+		case r.table.Load().stillAdmits(ex, path):
+			c.timer.Reset(recheckInterval)
+		default:
+			client.Abort()
+		}
+	})
+}
+
+func (t *table) stillAdmits(ex *exchange, path string) bool {
+	switch rt := t.routeOf(ex); {
+	case rt == nil:
+		return ex.visitor == nil
+	case !rt.Traffic.RequiresSignIn():
+		return true
+	case ex.visitor == nil:
+		return rt.excepts(path)
+	default:
+		return t.accepts(rt, ex.visitor, time.Now())
+	}
+}
+
+// stop returns when c no longer uses its exchange.
+func (c *recheck) stop() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.timer != nil {
+		c.timer.Stop()
+		c.timer = nil
+	}
+}
+
+// Abort ends the stream for both the client and the replica.
+func (st *stream) Abort() {
+	st.conn.mu.Lock()
+	st.cancel()
+	st.conn.mu.Unlock()
+	st.conn.reset(st.id, http2.ErrCodeCancel)
+}

@@ -1,0 +1,2 @@
+// Package signintest runs an OpenID Connect provider for tests.
+package signintest

@@ -1,0 +1,79 @@
+package server
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/identity/visit"
+)
+
+func TestAVisitorGetsCodesOnlyForTheirApp(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, ctx := newHost(t), t.Context()
+		must := func(err error) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		protect := func(app cluster.AppName) {
+			h.createApp(app)
+			must(errorOf(h.client.ChangeTraffic(ctx, app, api.ChangeTraffic{SignIn: new(true)})))
+		}
+		routed := func(app cluster.AppName) *cluster.RouteSignIn {
+			return h.server.fleet.Assigner().Routes(h.server.Store.State()).Of(app).Routes[0].SignIn
+		}
+		protect("blog")
+		protect("shop")
+		ann := h.invite(api.CreateUser{Name: "ann", Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleVisitor}})
+		for page, valid := range map[string]bool{"https://blog.localhost/a?b": true, "https://blog.localhost//example.com": true,
+			"https://example.com/": false, "https://shop.localhost/": false, "https://blog.localhost:2222/": false,
+			"https://blog.localhost@example.com/": false, "javascript://blog.localhost/": false, "//blog.localhost/": false} {
+			made, err := ann.CreateVisit(ctx, api.CreateVisit{App: "blog", URL: page, Browser: visit.BrowserID("a")})
+			if valid != (err == nil) || valid && !strings.HasPrefix(made.URL, "https://blog.localhost"+visit.CallbackPath) {
+				t.Errorf("%s: %+v, %v", page, made, err)
+			}
+		}
+		for i, err := range []error{errorOf(ann.App(ctx, "blog")), errorOf(ann.Status(ctx)),
+			errorOf(ann.CreateVisit(ctx, api.CreateVisit{App: "shop", URL: "https://shop.localhost/", Browser: visit.BrowserID("a")}))} {
+			if cluster.KindOf(err) != cluster.KindForbidden {
+				t.Errorf("request %d: %v", i, err)
+			}
+		}
+		first := routed("blog")
+		must(h.client.RemoveAccess(ctx, "blog", "ann"))
+		if len(first.Sessions) != 1 || len(routed("shop").Sessions)+len(routed("blog").Sessions) != 0 {
+			t.Errorf("sessions: %v, then %v; in shop %v", first.Sessions, routed("blog").Sessions, routed("shop").Sessions)
+		}
+		must(h.client.DestroyApp(ctx, "blog", "blog"))
+		passTime(time.Minute)
+		if protect("blog"); bytes.Equal(first.Key, routed("blog").Key) {
+			t.Error("a later app has the same key")
+		}
+	})
+}
+
+func TestAReleaseTurnsSignInOnBeforeItServesAndNeverOff(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		go func() {
+			_ = h.server.Until(t.Context(), func(st *cluster.State) (bool, error) {
+				if r := st.RoutesOf("blog", nil); r != nil && len(r.Routes[0].Upstreams) > 0 && !r.Routes[0].Traffic.RequiresSignIn() {
+					t.Errorf("the app is open at index %d", st.Index())
+				}
+				return false, nil
+			})
+		}()
+		for _, rules := range []string{"sign_in: true, except: [/hooks]", "sticky: true"} {
+			h.apply(`services: {web: {image: "web:1", ports: ["3000"], x-paas: {app: blog, traffic: {` + rules + `}}}}`)
+		}
+		if got, err := h.client.Traffic(t.Context(), "blog"); err != nil || !got.Sticky || !got.SignIn || !slices.Equal(got.Except, []string{"/hooks"}) {
+			t.Errorf("%+v, %v", got, err)
+		}
+	})
+}
