@@ -13,6 +13,10 @@ import (
 
 const eventStreamType = "text/event-stream"
 
+// fewConnections is how many an app may take from a reserve beyond Limits.Connections, so that one busy app cannot lock
+// out the dashboard and small apps.
+const fewConnections = 32
+
 var failConnections = failure{status: http.StatusServiceUnavailable, code: "H-connections", title: "Too many open connections",
 	text:   "The router cannot hold more WebSockets and event streams. Other requests are still served.",
 	advice: "More replicas do not help. Add memory, open files or another router; see", run: "paas help router"}
@@ -29,13 +33,17 @@ func (r *Router) holdOpen(ex *exchange) (failure, bool) {
 	l := ex.app
 	own, all, limit := l.longLived.Add(1), r.longLived.Add(1), r.connectionLimit(l)
 	l.hadLongLived.Store(true)
-	if own <= limit && all <= int64(r.limits.Connections) {
+	total := int64(r.limits.Connections)
+	if own <= fewConnections {
+		total += total / 16
+	}
+	if own <= limit && all <= total {
 		ex.longLived = &r.longLived
 		return failure{}, true
 	}
 	l.longLived.Add(-1)
 	r.longLived.Add(-1)
-	if all > int64(r.limits.Connections) {
+	if all > total {
 		return failConnections, false
 	}
 	ex.exceeded = "max-connections"
@@ -67,7 +75,7 @@ func (r *Router) readLongLived(l *appLoad, to *metric.SampleSet) {
 	if !l.hadLongLived.Load() {
 		return
 	}
-	own := l.longLived.Load()
+	own, free := l.longLived.Load(), max(0, int64(r.limits.Connections)-r.longLived.Load())
 	to.Add(metric.RouterConnections, float64(own))
-	to.Add(metric.RouterConnectionLimit, float64(min(r.connectionLimit(l), own+int64(r.limits.Connections)-r.longLived.Load())))
+	to.Add(metric.RouterConnectionLimit, float64(min(r.connectionLimit(l), max(fewConnections, own+free))))
 }

@@ -305,7 +305,8 @@ func tamed(a *attack) string {
 		return "it is a truth value"
 	case a.name == "set-autoscale" && a.value == "json 0" && a.field != "body.max":
 		return "documented as no target, or as the default"
-	case a.name == "change-traffic" && (text == "" || a.value == `json ""` || a.value == "json []" || a.value == "json true"):
+	case a.name == "change-traffic" && strings.Contains(key, "headers[") && isText && errorOf(cluster.ParseHeaders([]string{text})) == nil,
+		a.name == "change-traffic" && (text == "" || a.value == `json ""` || a.value == "json []" || a.value == "json true"):
 		return "documented as the way to take a rule away, or valid"
 	case key == "change-traffic body.except[0]" && text == "/etc/passwd":
 		return "it is a valid URL path"
