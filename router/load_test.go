@@ -107,7 +107,7 @@ func TestUpgradedConnectionsCount(t *testing.T) {
 		}
 		time.Sleep(time.Hour) // fake time
 		if _, code := ask(""); code != 200 {
-			t.Errorf("a page beside the WebSocket: %d", code)
+			t.Errorf("a page with an open WebSocket: %d", code)
 		}
 		if _, code := ask(upgrade); code != 503 {
 			t.Errorf("a second WebSocket: %d, want 503", code)

@@ -310,8 +310,6 @@ func tamed(a *attack) string {
 		return "documented as the way to take a rule away, or valid"
 	case key == "change-traffic body.except[0]" && text == "/etc/passwd":
 		return "it is a valid URL path"
-	case a.name == "change-traffic" && strings.HasSuffix(key, "headers[0]") && (text == "ext::sh -c id" || text == "file:///etc/passwd"):
-		return "it is a name, a colon and a value"
 	case key == "change-traffic body.user" && cluster.UserName(text).Validate() == nil, key == "change-traffic body.password" && isText && len(text) >= 8 && len(text) <= 200 && utf8.ValidString(text):
 		return "people may be named so, and passwords are free text"
 	case key == "purge-cache body" && a.value == "json {}", key == "purge-cache body.paths" && a.value == "json []", key == "purge-cache body.paths[0]" && text == "/etc/passwd":

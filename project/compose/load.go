@@ -66,7 +66,7 @@ type Result struct {
 	loader *loader
 }
 
-// Locate adds the file and line to a note from the server, and what the file says about an unset variable.
+// Locate adds the file and line to a note from the server, and the file's message for an unset variable.
 func (r *Result) Locate(n api.PlanNote) api.PlanNote {
 	if name := r.loader.refusedVariable(n); name != "" {
 		unset := r.loader.unsetNote(name)

@@ -26,7 +26,7 @@ func (s *service) isServer() bool {
 }
 
 // readRestart sets the restart policy of a service with replicas. Without one in the file, a failed replica starts
-// again, because nobody watches a server as they watch a terminal.
+// again, so that a crash does not need an operator.
 func (s *service) readRestart() {
 	key, stated := "restart", s.Restart
 	if p := s.deploy().RestartPolicy; p != nil {

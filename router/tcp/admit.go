@@ -91,7 +91,7 @@ func (p *Proxy) allows(c *connection) bool {
 	return ok && p.running && r.App == c.app && r.Target == c.target && !stale && r.allowed.Contains(c.client)
 }
 
-// Allowlist is a parsed PublicPort.Allow. An empty one admits nobody.
+// Allowlist is a parsed PublicPort.Allow. An empty one admits no client.
 type Allowlist []netip.Prefix
 
 // ParseAllowlist parses CIDR ranges, and skips invalid ones.
