@@ -22,14 +22,16 @@ type AccessService interface {
 
 // CreateVisit holds the parameters with which a router has sent a browser to the dashboard.
 type CreateVisit struct {
-	App     cluster.AppName `json:"app"`
-	URL     string          `json:"url" doc:"The page of the app to return to"`
-	Browser string          `json:"browser" doc:"The ID that the router has given the browser"`
+	App       cluster.AppName `json:"app"`
+	URL       string          `json:"url" doc:"The page of the app to return to"`
+	Browser   string          `json:"browser" doc:"The ID that the router has given the browser"`
+	Confirmed string          `json:"confirmed,omitempty" doc:"The host name that the user has agreed to sign in to"`
 }
 
 // Visit continues a sign-in to an app.
 type Visit struct {
-	URL string `json:"url" doc:"Completes the sign-in, for a short time and only in the same browser"`
+	URL     string `json:"url,omitempty" doc:"Completes the sign-in, for a short time and only in the same browser"`
+	Confirm string `json:"confirm,omitempty" doc:"In place of url: the host name that the user must confirm first"`
 }
 
 type createVisitInput struct{ Body CreateVisit }

@@ -4,6 +4,8 @@ package cli
 var userCodes = []codeHelp{
 	{"token token_id", "The token is missing, unknown, expired or revoked.",
 		"Log in again with `paas login URL`, or ask an owner for a new token: `paas token create --name NAME`"},
+	{"token_limit", "The user has too many tokens, sessions and login links.",
+		"Revoke some of those in `paas token list`"},
 	{"one_time_token", "A one-time token can be used only to log in.",
 		"Log in with it: `paas login URL --token TOKEN`"},
 	{"token_name token_exists scope ttl expires_at",

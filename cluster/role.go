@@ -166,10 +166,11 @@ func (r Rights) With(app AppName, role Role) Rights {
 // Scope expresses r as a token scope and a list of apps, for clients that do not know roles. An empty list means all
 // apps. The result never allows more than r.
 func (r Rights) Scope() (Scope, []AppName) {
-	if r.Role > RoleNone || len(r.Apps) == 0 {
+	apps, _ := r.Where(RoleViewer) // no scope stands for a visitor
+	if len(apps) == 0 {
 		return r.Role.Scope(), nil
 	}
-	apps, least := slices.Sorted(maps.Keys(r.Apps)), RoleOwner
+	least := RoleOwner
 	for _, app := range apps {
 		least = min(least, r.Apps[app])
 	}

@@ -95,3 +95,12 @@ func TestRightsIntersection(t *testing.T) {
 		}
 	})
 }
+
+func TestScopeSkipsVisitorRoles(t *testing.T) {
+	developer := Rights{}.With("blog", RoleDeveloper)
+	for _, r := range []Rights{developer.With("shop", RoleVisitor), {Role: RoleVisitor, Apps: developer.Apps}} {
+		if scope, apps := r.Scope(); scope != ScopeDeploy || !slices.Equal(apps, []AppName{"blog"}) {
+			t.Errorf("%s: scope %s for %v", r, scope, apps)
+		}
+	}
+}

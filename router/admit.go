@@ -130,6 +130,13 @@ func period(d time.Duration) string {
 	return fmt.Sprintf("%g hours", d.Hours())
 }
 
+// requestHeader is the header of a request in any protocol.
+type requestHeader interface {
+	access.Header
+	// DropAlike is like Drop for all spellings that wire.Alike accepts.
+	DropAlike(name string)
+}
+
 func (st *stream) Get(name string) []byte {
 	for line := range bytes.Lines(st.out) {
 		if value, ok := valueOf(line, name); ok {
@@ -140,9 +147,17 @@ func (st *stream) Get(name string) []byte {
 }
 
 func (st *stream) Drop(name string) {
+	st.dropFields(func(field []byte) bool { return wire.Field{Name: field}.Is(name) })
+}
+
+func (st *stream) DropAlike(name string) {
+	st.dropFields(func(field []byte) bool { return wire.Alike(field, name) })
+}
+
+func (st *stream) dropFields(matches func(name []byte) bool) {
 	left := st.out[:0]
 	for line := range bytes.Lines(st.out) {
-		if _, ok := valueOf(line, name); !ok {
+		if name, _, ok := bytes.Cut(line, []byte(":")); !ok || !matches(name) {
 			left = append(left, line...)
 		}
 	}

@@ -23,7 +23,7 @@ const lingerTime = 500 * time.Millisecond
 type exchange struct {
 	origin
 	route         *route        // that admitted it
-	fields        access.Header // that the client sent
+	fields        requestHeader // that the client sent
 	sticks        bool          // the app wants clients to stay with a replica
 	noIndex       bool          // responses get X-Robots-Tag
 	token         string        // of the replica that the client was at

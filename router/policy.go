@@ -75,11 +75,17 @@ func (r *Router) withHeaders(ex *exchange, own [][2]string) [][2]string {
 	all := slices.Clip(own)
 	for i, name := range ex.policy.names {
 		has := slices.ContainsFunc(own, func(f [2]string) bool { return strings.EqualFold(f[0], name) })
-		if !has && (name != "strict-transport-security" || !r.plainFor(ex.host)) {
+		if !has && !controlsCaches(name) && (name != "strict-transport-security" || !r.plainFor(ex.host)) {
 			all = append(all, [2]string{string(ex.policy.headers[i].Name), string(ex.policy.headers[i].Value)})
 		}
 	}
 	return all
+}
+
+// controlsCaches reports whether a header, in lower case, can make a browser, proxy or CDN store a response.
+func controlsCaches(name string) bool {
+	return strings.HasSuffix(name, "cache-control") ||
+		slices.Contains([]string{"surrogate-control", "edge-control", "expires", "x-accel-expires"}, name)
 }
 
 var failLargeBody = failure{status: http.StatusRequestEntityTooLarge, code: "H-large-body", title: "Request too large",

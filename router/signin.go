@@ -39,20 +39,33 @@ func (t *table) checkSignIn(ex *exchange, method string) (failure, bool) {
 	}
 	for _, cookie := range ex.signInCookies { // apps that share a host name each have one
 		_, value, _ := strings.Cut(cookie, "=")
-		if ticket := signer.Verify(visit.InCookie, value); t.accepts(rt, ticket, ex.start) {
+		if ticket := signer.Verify(visit.InCookie, value); t.accepts(rt, ticket, ex.start) && !ex.actsForAnotherOrigin(method) {
 			ex.visitor = ticket
 			return failure{}, true
 		}
 	}
 	if rt.excepts(path) {
-		ex.fields.Drop("x-original-url") // some frameworks prefer these to the path
-		ex.fields.Drop("x-rewrite-url")
+		ex.fields.DropAlike("x-original-url") // some frameworks prefer these to the path
+		ex.fields.DropAlike("x-rewrite-url")
 		return failure{}, true
 	}
 	if method != http.MethodGet || ex.upgrade || !strings.Contains(string(ex.fields.Get("accept")), "text/html") {
 		return failSignIn, false
 	}
 	return ex.redirectWithCookie(ex.signInURL(signer.Browser), ex.newBrowserCookie(browser)), false
+}
+
+// actsForAnotherOrigin reports whether a page of another origin opens a WebSocket or uses an unsafe method. SameSite
+// cookies do not prevent that, because all apps below the base domain are one site.
+func (ex *exchange) actsForAnotherOrigin(method string) bool {
+	if !ex.upgrade && (method == http.MethodGet || method == http.MethodHead || method == http.MethodOptions) {
+		return false
+	}
+	origin := string(ex.fields.Get("origin"))
+	if origin == "null" { // also sent by the app's own forms with Referrer-Policy: no-referrer
+		return string(ex.fields.Get("sec-fetch-site")) != "same-origin"
+	}
+	return origin != "" && !strings.EqualFold(origin, ex.scheme+"://"+ex.public)
 }
 
 // excepts reports whether a path, as the client sent it, needs no sign-in.

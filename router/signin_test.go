@@ -160,3 +160,36 @@ func TestSignInSurvivesARestartAndClosesOlderRouters(t *testing.T) {
 		t.Errorf("an older router gets %+v", old)
 	}
 }
+
+func TestSignInChecksOriginsAndHeaders(t *testing.T) {
+	r := start(t, certstest.NewStore(t), withHTTP3)
+	up := backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _ = r.Header.Write(w) }))
+	rt := withSignIn(routeTo("a.localhost", up), "a", "t-1")
+	rt.Traffic.Headers = []string{"CDN-Cache-Control: stored", "Cache-Control: stored", "Surrogate-Control: stored", "Expires: stored", "X-Own: 1"}
+	r.SetTable(tableOf(5, rt))
+	for i, c := range []*http.Client{r.client1(t), r.client(t), r.client3(t)} {
+		ann := newVisitingBrowser(t, c)
+		send := func(method, path string, status int, h http.Header) {
+			t.Helper()
+			req, _ := http.NewRequest(method, "https://a.localhost"+path, nil)
+			req.Header = h
+			resp := roundTrip(t, ann.Client, req)
+			if body := readAll(t, resp); resp.StatusCode != status || strings.Contains(body, "/secret") ||
+				strings.Contains(fmt.Sprint(resp.Header), "stored") && status != http.StatusOK || resp.Header.Get("X-Own") == "" {
+				t.Errorf("%s %s %v: %s %v\n%s", resp.Proto, method, h, resp.Status, resp.Header, body)
+			}
+		}
+		send("GET", "/", 303, http.Header{"Accept": {"text/html"}})
+		send("GET", "/hooks", 200, http.Header{"X-Original-Url": {"/secret"}, "X_Original_URL": {"/secret"}, "x.rewrite_url": {"/secret"}})
+		ann.open(ann.callback(rt), http.StatusSeeOther)
+		for origin, status := range map[string]int{"": 200, "https://a.localhost": 200, "https://b.localhost": 401,
+			"http://a.localhost": 401, "https://a.localhost:2222": 401, "null": 401} {
+			send("GET", "/", 200, http.Header{"Origin": {origin}})
+			send("POST", "/", status, http.Header{"Origin": {origin}})
+			if i == 0 {
+				send("GET", "/", status, http.Header{"Origin": {origin}, "Connection": {"Upgrade"}, "Upgrade": {"websocket"}})
+			}
+		}
+		send("POST", "/", 200, http.Header{"Origin": {"null"}, "Sec-Fetch-Site": {"same-origin"}})
+	}
+}

@@ -45,6 +45,19 @@ func TestAVisitorGetsCodesOnlyForTheirApp(t *testing.T) {
 				t.Errorf("request %d: %v", i, err)
 			}
 		}
+		certificate, key := selfSigned(t, "*.corp.test")
+		must(errorOf(h.client.AddCertificate(ctx, api.AddCertificate{Key: cluster.Redacted(key), Certificate: cluster.Redacted(certificate)})))
+		for host, app := range map[cluster.Hostname]cluster.AppName{"*.corp.test": "blog", "blog.test": "blog", "shop.corp.test": "shop"} {
+			must(errorOf(h.client.AddDomain(ctx, app, api.AddDomain{Host: host})))
+		}
+		for host, own := range map[string]bool{"a.corp.test": true, "blog.test": true, "shop.corp.test": false} {
+			for _, confirmed := range []string{"", "other.test", host} {
+				made, err := ann.CreateVisit(ctx, api.CreateVisit{App: "blog", URL: "https://" + host, Browser: visit.BrowserID("a"), Confirmed: confirmed})
+				if asks := confirmed != host; own != (err == nil) || own && (asks != (made.URL == "") || asks != (made.Confirm == host)) {
+					t.Errorf("%s, confirmed as %q: %+v, %v", host, confirmed, made, err)
+				}
+			}
+		}
 		first := routed("blog")
 		must(h.client.RemoveAccess(ctx, "blog", "ann"))
 		if len(first.Sessions) != 1 || len(routed("shop").Sessions)+len(routed("blog").Sessions) != 0 {

@@ -23,31 +23,38 @@ func (*failingDiagnosis) Diagnose(context.Context, cluster.AppName) (*api.Diagno
 }
 
 func TestAFailedDiagnosisIsShownInPlaceOfTheFixes(t *testing.T) {
-	must := func(err error) {
-		if t.Helper(); err != nil {
-			t.Fatal(err)
-		}
-	}
 	app := apitest.App{Builds: []cluster.Build{{ID: "b1", App: "blog", State: cluster.BuildFailed, Failure: "exit 1"}},
 		BuildLogs: map[cluster.BuildID]string{"b1": "syntax error\n"}}
 	app.Info.Name = "blog"
-	fake, log := &failingDiagnosis{}, slog.New(slog.DiscardHandler)
+	fake := &failingDiagnosis{}
 	fake.Data = &apitest.Data{Apps: []apitest.App{app}}
-	handler, routes, err := api.NewHandler(api.HandlerConfig{Services: apitest.Services(fake), Logger: log,
-		Authenticate: func(context.Context, string) (rest.Actor, error) {
-			return rest.Actor{Name: "tester", Scope: cluster.ScopeAdmin}, nil
-		}})
-	must(err)
-	backend := httptest.NewServer(handler)
-	defer backend.Close()
-	client, err := api.NewClient(api.ClientConfig{URL: backend.URL})
-	must(err)
-	site, err := web.New(web.Config{API: client, Routes: routes, Logger: log}, deploys.Register)
-	must(err)
+	site := siteFor(t, apitest.Services(fake), deploys.Register)
 	w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/apps/blog/deploys/b1", nil)
 	r.AddCookie(&http.Cookie{Name: site.CookieName(r), Value: "session"})
 	site.ServeHTTP(w, r)
 	if page := w.Body.String(); !strings.Contains(page, "fixes could not be loaded") || !strings.Contains(page, "syntax error") {
 		t.Errorf("status %d: %s", w.Code, page)
 	}
+}
+
+// siteFor returns the registered pages in front of an API that accepts any session.
+func siteFor(t *testing.T, services api.Services, register func(*web.Site)) *web.Site {
+	must := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	log := slog.New(slog.DiscardHandler)
+	handler, routes, err := api.NewHandler(api.HandlerConfig{Services: services, Logger: log,
+		Authenticate: func(context.Context, string) (rest.Actor, error) {
+			return rest.Actor{Name: "tester", Scope: cluster.ScopeAdmin}, nil
+		}})
+	must(err)
+	backend := httptest.NewServer(handler)
+	t.Cleanup(backend.Close)
+	client, err := api.NewClient(api.ClientConfig{URL: backend.URL})
+	must(err)
+	site, err := web.New(web.Config{API: client, Routes: routes, Logger: log}, register)
+	must(err)
+	return site
 }

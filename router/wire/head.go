@@ -298,3 +298,12 @@ func (h *Head) Drop(name string) {
 		}
 	}
 }
+
+// DropAlike is like Drop for all spellings that Alike accepts.
+func (h *Head) DropAlike(name string) {
+	for i := range h.Fields {
+		if Alike(h.Fields[i].Name, name) {
+			h.Fields[i].Kind = Hop
+		}
+	}
+}

@@ -23,6 +23,7 @@ func TestCallerGrantsNoMoreThanItHas(t *testing.T) {
 		{Name: "x", Scope: cluster.ScopeAdmin},
 		{Name: "x", Scope: cluster.ScopeDeploy},
 		{Name: "x", Scope: cluster.ScopeRead, Apps: []cluster.AppName{"blog", "shop"}},
+		{Name: "x", Scope: cluster.ScopeRead, Apps: []cluster.AppName{"missing"}},
 	} {
 		_, err := s.CreateToken(ctx, in)
 		controltest.WantError(t, err, cluster.KindForbidden, "scope")
@@ -117,5 +118,26 @@ func TestProvidersWithOpenSignup(t *testing.T) {
 		if hasOpenSignup(issuer) != want {
 			t.Errorf("%s gives accounts to anybody: %t", issuer, !want)
 		}
+	}
+}
+
+func TestTokensOfAUserAreLimited(t *testing.T) {
+	f := newFixture(t)
+	ann := f.user("ann", cluster.Rights{Role: cluster.RoleVisitor})
+	for range maxUserTokens - 1 {
+		if _, err := f.users.CreateLoginLink(ann); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, err := f.users.CreateLoginLink(ann)
+	controltest.WantError(t, err, cluster.KindConflict, "token_limit")
+	for range 3 {
+		made, err := f.users.startSession(t.Context(), "ann", "browser", func(by command.By, t cluster.Token) command.Command {
+			return command.CreateToken{By: by, Token: t}
+		})
+		if n := len(tokensOf(f.p.Store.State(), "ann")); err != nil || n != maxUserTokens+1 {
+			t.Fatalf("%d tokens after a sign-in: %v", n, err)
+		}
+		f.as(made.Text)
 	}
 }

@@ -117,6 +117,7 @@ func (s *userService) admit(
 	if _, err := s.Store.Propose(ctx, c); err != nil {
 		return nil, err
 	}
+	s.trimSessions(ctx, &c.Token)
 	st = s.Store.State()
 	made, err := st.Token(id)
 	if err != nil { // the command removed the user's last role

@@ -62,16 +62,17 @@ func (s *tokenService) grant(ctx context.Context, in api.CreateToken) (t cluster
 	if err != nil {
 		return t, err
 	}
-	for _, app := range in.Apps {
-		if _, err := st.App(app); err != nil {
-			return t, err
-		}
-	}
 	actor := rest.ActorFrom(ctx)
 	if !actor.EffectiveRights().Covers(cluster.ScopeRights(in.Scope, in.Apps)) {
 		return t, cluster.Errorf(cluster.KindForbidden, "scope", "the token was not created").
 			Because("it would have more permissions than you").
 			WithHint("request a narrower scope: paas token create NAME --scope SCOPE --app APP")
+	}
+	// Only a caller with rights in an app may learn whether it exists.
+	for _, app := range in.Apps {
+		if _, err := st.App(app); err != nil {
+			return t, err
+		}
 	}
 	now := time.Now().UTC()
 	t = cluster.Token{Name: in.Name, Scope: in.Scope, Apps: in.Apps, User: actor.User, CreatedAt: now,
@@ -111,6 +112,9 @@ func checkTokenName(name string) error {
 
 // create generates a token's secret and stores its hash.
 func (s *tokenService) create(ctx context.Context, t cluster.Token) (*api.NewToken, error) {
+	if err := checkTokenLimit(s.Store.State(), &t); err != nil {
+		return nil, err
+	}
 	text, id, hash := identity.NewToken()
 	t.ID, t.Hash = id, hash
 	if _, err := s.Store.Propose(ctx, command.CreateToken{By: s.By(ctx), Token: t}); err != nil {

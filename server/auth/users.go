@@ -149,6 +149,7 @@ func (s *userService) startSession(
 	if _, err := s.Store.Propose(ctx, logIn(s.By(ctx), t)); err != nil {
 		return nil, err
 	}
+	s.trimSessions(ctx, &t)
 	return &api.NewToken{Token: effectiveToken(s.Store.State(), &t), Text: text}, nil
 }
 

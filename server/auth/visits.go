@@ -48,6 +48,10 @@ func (s *userService) CreateVisit(ctx context.Context, in api.CreateVisit) (*api
 	if rt == nil || !slices.Contains([]string{ports.URL(host), ports.SecureURL(host), "https://" + string(host)}, origin) {
 		return nil, invalid.Because("%s is not an address at which %s requires sign-in", cluster.Quote(in.URL), in.App)
 	}
+	// The DNS of a custom domain may point to another site, which could redeem the code as this user.
+	if host != st.Settings().Host(in.App) && in.Confirmed != string(host) {
+		return &api.Visit{Confirm: string(host)}, nil
+	}
 	now := time.Now().UTC()
 	signer := visit.Signer{Key: visit.Key(s.Sealer, app), Address: string(host) + rt.Path, Browser: in.Browser}
 	code := signer.Sign(visit.InURL, visit.Ticket{User: user, Session: session.ID, Index: st.Index(), IssuedAt: now,
@@ -62,6 +66,9 @@ func signInRoute(st *cluster.State, app cluster.AppName, page *url.URL) (best *c
 		return nil
 	}
 	if !slices.ContainsFunc(routes.Routes, func(rt cluster.Route) bool { return rt.Host == host }) {
+		if st.RootApp(host) != nil || st.AnyDomainOn(host) != nil { // another app has the host
+			return nil
+		}
 		_, parent, _ := strings.Cut(string(host), ".")
 		host = cluster.Hostname("*." + parent)
 	}

@@ -15,7 +15,6 @@ import (
 	"paas/server/control"
 	"paas/services"
 	"paas/services/jdbc"
-	"paas/wait"
 )
 
 // Assigner computes each node's assignments and the route table. It updates them from the difference between two
@@ -39,6 +38,8 @@ type Assigner struct {
 	// signInApps are the apps that require sign-in, and dashboard is the URL in their routes.
 	signInApps appSet
 	dashboard  string
+	// sessions caches browserSessions for one refresh.
+	sessions []*cluster.Token
 	// roster lists the cluster's nodes.
 	roster *cluster.Roster
 	// envs caches the decrypted config of the releases in use. Releases are immutable, so the pointer is the key.
@@ -71,7 +72,7 @@ func (a *Assigner) Run(ctx context.Context) error {
 		a.mu.Lock()
 		a.refresh(st)
 		a.mu.Unlock()
-		if !wait.For(ctx, a.Store.Changed(st.Index())) {
+		if !a.awaitChange(ctx, st) {
 			return nil
 		}
 	}

@@ -17,7 +17,7 @@ func (a *Assigner) refresh(st *cluster.State) {
 		return
 	}
 	d := st.Since(a.state)
-	a.state = st
+	a.state, a.sessions = st, nil
 	apps := d.ChangedApps()
 	a.refreshNodes(d, apps)
 	a.refreshAllocations(d)

@@ -57,7 +57,11 @@ func fitReview(st *cluster.State, app *cluster.App, made *builder.Result) {
 		p.MemoryBytes = min(p.MemoryBytes, cmp.Or(limit.MemoryBytes, cluster.DefaultMemoryBytes))
 		p.ReservedBytes = min(p.ReservedBytes, p.MemoryBytes)
 		p.CPUMilli, p.CPUReserved = cluster.DefaultCPUMilli, false
-		p.Constraints, p.Autoscale, p.Traffic, p.Manual = limit.Constraints, nil, nil, nil
+		var traffic *cluster.TrafficRules
+		if parent.Current == 0 && p.Traffic.RequiresSignIn() { // the parent has not adopted the rules of its file yet
+			traffic = &cluster.TrafficRules{SignIn: true}
+		}
+		p.Constraints, p.Autoscale, p.Traffic, p.Manual = limit.Constraints, nil, traffic, nil
 		made.Processes[t] = p
 	}
 }

@@ -51,6 +51,7 @@ func Register(s *web.Site) {
 	s.Action("/apps/{app}/access", setAccess)
 	s.Handle("GET /login", h.showLogin)
 	s.Handle("GET /visit", h.visitApp)
+	s.Handle("POST /visit", h.visitApp)
 	s.Handle("GET /enter", h.showEnter)
 	s.Handle("POST /enter", h.enter)
 	s.Handle("POST /logout", h.logout)

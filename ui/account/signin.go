@@ -175,6 +175,8 @@ type loginPage struct {
 	Theme    string
 	// Continue is the URL of an app that the browser is about to open.
 	Continue string
+	// Confirm asks before the browser opens an app at a custom domain.
+	Confirm *visitConfirmation
 }
 
 func (h handler) renderLogin(w http.ResponseWriter, r *http.Request, status int, page loginPage) {

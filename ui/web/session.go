@@ -62,6 +62,9 @@ func formKey(session cluster.Redacted) string {
 	return hex.EncodeToString(mac.Sum(nil)[:16])
 }
 
+// FormKey returns the CSRF token for a form outside the usual page frame.
+func (v *Visit) FormKey() string { return formKey(v.session) }
+
 // CheckForm refuses a form that did not come from a page of this session.
 func (v *Visit) CheckForm() error {
 	if err := v.Request.ParseForm(); err != nil {
