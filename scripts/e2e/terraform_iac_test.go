@@ -140,6 +140,17 @@ resource "paas_port" "dns" {
   protocol = "udp"
   allow    = ["192.0.2.7/32"]
 }
+resource "paas_traffic" "shop" {
+  app             = paas_app.shop.name
+  timeout         = "300s"
+  max_connections = 500
+  headers         = ["X-Frame-Options: DENY"]
+}
+resource "paas_traffic" "idle" {
+  app     = paas_app.idle.name
+  sign_in = true
+  except  = ["/webhooks"]
+}
 resource "paas_user" "ada" {
   name = "ada@example.com"
   role = "viewer"
@@ -222,6 +233,7 @@ func (s *shop) drift(image string) {
 		"deploy -a shop --image " + image, "unlink idle db", "domains remove -a shop www.store.test",
 		"users remove ada@example.com", "token revoke " + s.tofu(0, "output", "-raw", "token_id"),
 		"autoscale set -a idle web --min 1 --max 5", "apps rename -a idle other",
+		"traffic unset -a shop timeout header", "traffic unset -a idle sign-in",
 	} {
 		s.must(s.home, strings.Fields(change)...)
 		s.tofu(2, "plan", "-detailed-exitcode", "-out=repair")
@@ -233,7 +245,7 @@ func (s *shop) drift(image string) {
 		s.t.Errorf("want 2 replicas, and BY_HAND kept: %+v", app)
 	}
 	s.must(s.home, "apps", "destroy", "-a", "idle", "--confirm", "idle")
-	contains(s.t, "after a destroy outside", s.apply(s.config), "2 added, 0 changed, 0 destroyed")
+	contains(s.t, "after a destroy outside", s.apply(s.config), "3 added, 0 changed, 0 destroyed")
 }
 
 func (s *shop) renames() {
@@ -297,7 +309,7 @@ func (s *shop) refusals(image string) {
 
 func (s *shop) destroy() {
 	s.must(s.home, "databases", "console", "cache", "--", "set", "answer", "42")
-	contains(s.t, "destroy", s.tofu(0, "destroy", "-auto-approve"), "9 destroyed", "of cache was kept")
+	contains(s.t, "destroy", s.tofu(0, "destroy", "-auto-approve"), "12 destroyed", "of cache was kept")
 	for _, list := range [][]string{{"apps"}, {"users"}} {
 		if out := s.must(s.home, append(list, "--json")...); strings.TrimSpace(out) != "[]" {
 			s.t.Errorf("paas %s after the destroy: %s", list, out)
