@@ -314,7 +314,7 @@ func (s *State) sharedRoute(app AppName) Route {
 	if root := s.RootOf(a); root != nil && root.Traffic != nil { // a review app is as private as its parent
 		rt.Traffic, rt.PasswordHash = root.Traffic, root.Traffic.PasswordHash
 	}
-	rt.Traffic = s.withPendingSignIn(a, &rt)
+	rt.Traffic = s.withFirstAddressLists(a, s.withPendingSignIn(a, &rt))
 	rt.NoIndex, rt.Maintenance = a.IsReview(), a.Maintenance != nil
 	rt.Born, rt.Edition, rt.Static = a.Born(), s.edition(a), s.static(a, rt.Upstreams)
 	rt.Canary = s.canaryOf(a, rt.Upstreams)
