@@ -83,7 +83,7 @@ var bodies = map[string]string{
 	"change-traffic": `{"user":"staging","password":"correct horse","allow":["192.0.2.0/24"],"deny":["192.0.2.7"],"rate":"20/s","sticky":false,"cache":true,"cache_all":false,` +
 		`"timeout":"5m","idle_timeout":"10m","max_body":"10M","max_connections":"500","headers":["A: b"],"set_headers":["C: d"],` +
 		`"sign_in":true,"except":["/webhooks"]}`,
-	"create-visit":    `{"app":"blog","url":"https://blog.localhost/","browser":"0123456789abcdef0123456789abcdef"}`,
+	"create-visit":    `{"confirmed":false,"app":"blog","url":"https://blog.localhost/","browser":"0123456789abcdef0123456789abcdef"}`,
 	"set-maintenance": `{"on":false,"page":"<h1>Back soon</h1>"}`,
 	"restart":         `{"types":["web"]}`,
 	"stop":            `{"types":["web"],"start":true}`,

@@ -13,7 +13,7 @@ import (
 
 func upstreams(n int, zone string) (ups []*Replica) {
 	for i := range n {
-		ups = append(ups, &Replica{Upstream: cluster.Upstream{Allocation: cluster.AllocationID(fmt.Sprint(zone, i)), Zone: zone}, pools: pools{&http.Transport{}, &http.Transport{}}})
+		ups = append(ups, &Replica{Upstream: cluster.Upstream{Allocation: cluster.AllocationID(fmt.Sprint(zone, i)), Zone: zone}, h2c: &http.Transport{}})
 	}
 	return ups
 }
