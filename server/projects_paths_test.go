@@ -39,6 +39,10 @@ services:
 			!strings.Contains(all[1].Warning, "front.localhost is restricted") {
 			t.Errorf("after a rename: %+v", all)
 		}
+		info, err := h.client.ChangeTraffic(t.Context(), "front", api.ChangeTraffic{SignIn: new(true)})
+		if err != nil || len(info.Notes) != 1 || !strings.Contains(info.Notes[0], "is open to everyone") {
+			t.Errorf("no warning about the open path: %+v, %v", info, err)
+		}
 		h.apply(strings.Replace(file, path, "", 1))
 		if all := list(); len(all) != 1 || all[0].HostPath() != "a.test/api" {
 			t.Errorf("after a path left the file: %+v", all)

@@ -33,3 +33,9 @@ func TestServicesWithoutAWebProcessShowNoURL(t *testing.T) {
 		}
 	}
 }
+
+func TestACompletedServiceIsNotScaledToZero(t *testing.T) {
+	if got := replicaState(&api.AppInfo{App: cluster.App{Current: 1}, Completed: 1}); got != "completed" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -36,6 +36,8 @@ func replicaState(a *api.AppInfo) string {
 		return "asleep"
 	case a.Wanted == 0 && len(a.Stopped) > 0:
 		return "stopped"
+	case a.Wanted == 0 && a.Completed > 0:
+		return "completed"
 	case a.Wanted == 0 && a.OnlyJobs():
 		return "job"
 	case a.Wanted == 0:

@@ -32,7 +32,7 @@ type DetachNotice struct {
 func (in *Invocation) Follow(ctx context.Context, leave func() DetachNotice,
 	work func(context.Context, func(api.Progress)) error) error {
 	r := in.renderer()
-	timeout := in.Duration("timeout")
+	timeout := in.waitLimit()
 	waiting, cancel := ctx, context.CancelFunc(func() {})
 	if timeout > 0 {
 		waiting, cancel = context.WithTimeout(ctx, timeout)
@@ -72,9 +72,15 @@ func stepEnd(waiting context.Context, err error) display.Glyph {
 	return display.Bad
 }
 
+// waitLimit returns how long to wait, or 0. A --timeout that is not a duration flag is a setting of the command.
+func (in *Invocation) waitLimit() time.Duration {
+	limit, _ := in.Context.Value("timeout").(time.Duration)
+	return limit
+}
+
 // CheckWait validates the wait flags before the operation starts.
 func (in *Invocation) CheckWait() error {
-	if t := in.Duration("timeout"); t < 0 {
+	if t := in.waitLimit(); t < 0 {
 		return cluster.Invalid("timeout", "--timeout %s is out of range", t).
 			WithHint("use a positive duration such as --timeout 5m, or omit the flag to wait until the operation finishes")
 	}

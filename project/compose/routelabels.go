@@ -295,7 +295,11 @@ func (s *service) addLabelRoute(r labelRoute) {
 	case cluster.References(r.host) != nil:
 		s.checkPlaceholders(r.from.key, r.host)
 	case !valid:
-		s.note(r.from.place(), "add your own with x-paas.domains", "it gets a default host name instead of %.80s", r.host)
+		reason := "is not a fully qualified domain name"
+		if strings.HasSuffix("."+strings.ToLower(r.host), ".localhost") {
+			reason = "resolves to each visitor's own machine"
+		}
+		s.note(r.from.place(), "add your own with x-paas.domains", "it gets a default host name instead of %.80s, which %s", r.host, reason)
 	case r.prefixes == nil && !slices.ContainsFunc(s.ext.Domains, func(d domain) bool { return d.Host == host }):
 		s.ext.Domains = append(s.ext.Domains, domain{Host: host, Port: r.port})
 	}

@@ -12,6 +12,7 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/certs"
 	"paas/server/control"
 	"paas/server/releaseplan"
 	"paas/store/command"
@@ -82,6 +83,9 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 		return nil, err
 	}
 	info.Notes = notesOn(ctx, st, app, info, was)
+	if in.SignIn != nil || in.User != nil || in.Allow != nil {
+		info.Notes = append(info.Notes, certs.OpenPaths(s.Store.State(), name)...)
+	}
 	if in.Cache != nil && *in.Cache && in.CacheAll == nil {
 		info.Notes = append(info.Notes, "routers cache only static sites and immutable assets. "+
 			"To cache more, run with a current CLI: paas traffic set --cache on")

@@ -36,6 +36,18 @@ func pathWarning(st *cluster.State, d cluster.Domain) string {
 	return ""
 }
 
+// OpenPaths returns a warning for each path of another app that is open to everyone on a restricted app's domains.
+func OpenPaths(st *cluster.State, app cluster.AppName) (warnings []string) {
+	for d := range st.Domains() {
+		if w := pathWarning(st, *d); w != "" {
+			if root := st.RootApp(d.Host); root != nil && root.Name == app {
+				warnings = append(warnings, w)
+			}
+		}
+	}
+	return warnings
+}
+
 // restricted reports whether an app admits only some visitors.
 func restricted(app *cluster.App) bool {
 	return app != nil && app.Traffic != nil && (app.Traffic.SignIn || app.Traffic.User != "" || len(app.Traffic.Allow) > 0)

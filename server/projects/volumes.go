@@ -17,7 +17,7 @@ import (
 type mount = releaseplan.Mount
 
 func (p *pass) resolveMounts(s *service) error {
-	have := mounted(p.st, p.app(s))
+	have := slices.DeleteFunc(mounted(p.st, p.app(s)), func(m mount) bool { return p.leavesToJob(s, m) })
 	for _, m := range s.Mounts {
 		t := cmp.Or(m.Process, s.processType())
 		if i := slices.IndexFunc(have, func(o mount) bool { return o.Path == m.Path && o.Owner == s.plan.App }); m.Anonymous && i >= 0 {
@@ -35,6 +35,19 @@ func (p *pass) resolveMounts(s *service) error {
 		}
 	}
 	return p.resolveDirectories(s, have)
+}
+
+// leavesToJob reports whether m belongs to a manual job and not to the file, which may use the same path for another
+// process type. Only a service without a declaration can have listed the mounts of such a job.
+func (p *pass) leavesToJob(s *service, m mount) bool {
+	pathUsed := false
+	for _, o := range s.Mounts {
+		if o.Path == m.Path && cmp.Or(o.Process, s.processType()) == m.Process {
+			return false
+		}
+		pathUsed = pathUsed || o.Path == m.Path
+	}
+	return (s.Declaration != nil || pathUsed) && m.OfManualJob(p.st, s.plan.App)
 }
 
 // ownerOf returns the app that has a volume of the file. An existing volume always wins, or a change of the file could
@@ -131,12 +144,12 @@ func (p *pass) wantedMounts(s *service) (*cluster.MountSet, []api.PlanChange, er
 		owned = sorted(owned, current.Declaration.Mounts)
 	}
 	for _, m := range have {
-		m = m.Under(s.Declaration)
+		m = m.Under(p.st, s.plan.App, s.Declaration)
 		replaced := slices.ContainsFunc(s.mounts, func(o mount) bool { return o.Process == m.Process && o.Path == m.Path }) ||
 			s.Declaration.Container().HasTmpfs(m.Path)
 		switch {
 		case slices.Contains(s.mounts, m):
-		case !replaced && !slices.Contains(owned, m.Path):
+		case p.leavesToJob(s, m), !replaced && !slices.Contains(owned, m.Path):
 			want = append(want, m)
 		default:
 			if err := p.checkNotShadowed(s, m); err != nil {
@@ -147,7 +160,7 @@ func (p *pass) wantedMounts(s *service) (*cluster.MountSet, []api.PlanChange, er
 	set := &cluster.MountSet{}
 	for _, m := range want {
 		v, err := p.st.Volume(m.Owner, m.Volume)
-		if !slices.ContainsFunc(have, func(o mount) bool { return o.Under(s.Declaration) == m }) && err == nil {
+		if !slices.ContainsFunc(have, func(o mount) bool { return o.Under(p.st, s.plan.App, s.Declaration) == m }) && err == nil {
 			err = cmp.Or(command.Authorize(p.st, command.AttachVolume{By: p.by, App: v.App, Name: v.Name}), p.checkNewMount(s, m))
 		}
 		if err != nil {

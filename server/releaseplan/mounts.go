@@ -25,9 +25,20 @@ func MountsOf(st *cluster.State, app cluster.AppName, types []cluster.ProcessTyp
 	return all
 }
 
-// Under returns m as a mount of the process type that d declares. A nil declaration leaves it as it is.
-func (m Mount) Under(d *cluster.Declaration) Mount {
-	if d != nil {
+// OfManualJob reports whether m belongs to a job that was added to the app by command.
+func (m Mount) OfManualJob(st *cluster.State, name cluster.AppName) bool {
+	app, err := st.App(name)
+	if err != nil {
+		return false
+	}
+	r, err := st.Release(name, app.Current)
+	return err == nil && r.Processes[m.Process].ManualJob() != nil
+}
+
+// Under returns m as a mount of the process type that d declares. It is unchanged if d is nil, or if it belongs to a
+// manual job, which the next release keeps.
+func (m Mount) Under(st *cluster.State, app cluster.AppName, d *cluster.Declaration) Mount {
+	if d != nil && !m.OfManualJob(st, app) {
 		m.Process = d.Type()
 	}
 	return m
@@ -38,7 +49,7 @@ func MountChanges(before *cluster.State, app cluster.AppName, d *cluster.Declara
 	var all changes
 	was = slices.Clone(was)
 	for i, m := range was {
-		if moved := m.Under(d); moved != m && !slices.Contains(now, m) {
+		if moved := m.Under(before, app, d); moved != m && !slices.Contains(now, m) {
 			all.record(api.OpChange, "volume", "%s moves from %s to %s", m.Volume, m.Process, moved.Process)
 			was[i] = moved
 		}

@@ -222,7 +222,7 @@ func replicaRows(l *api.ProcessList, u *api.Usage) (rows []replicaRow, where str
 		r := replicaRow{Name: a.Instance, Condition: health.OfReplica(a), State: health.ReplicaState(a),
 			Reason: format.PlainText(a.StateReason()), Node: a.NodeName, CPU: "–", Memory: "–",
 			Restarts: a.Observed.Restarts, Since: a.Observed.StartedAt}
-		if a.NodeDown {
+		if a.NodeDown || a.Completed() || a.Observed.State.Terminal() {
 			r.Since = time.Time{}
 		} else if use, ok := uses[a.Instance]; ok {
 			r.CPU, r.Memory = humanize.Percent(float64(use.CPUMilli)/1000), format.Bytes(use.MemoryBytes)

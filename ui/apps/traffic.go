@@ -57,11 +57,16 @@ func saveTraffic(ctx context.Context, v *web.Visit, change api.ChangeTraffic, he
 	if err != nil {
 		return nil, err
 	}
-	o := &web.Outcome{Heading: heading, Line: "The change applies to new requests.", Back: settings(v)}
-	for _, note := range info.Notes {
-		o.Notes = append(o.Notes, humanize.Capital(note)+".")
-	}
+	o := &web.Outcome{Heading: heading, Line: "The change applies to new requests.", Back: settings(v), Notes: trafficNotes(info)}
 	return web.OutcomeView(v.AppView(a, "settings", "Settings", "/settings"), o, "paas traffic -a "+string(a.Name)), nil
+}
+
+// trafficNotes returns the server's warnings as sentences.
+func trafficNotes(info *api.TrafficInfo) (notes []string) {
+	for _, note := range info.Notes {
+		notes = append(notes, humanize.Capital(note)+".")
+	}
+	return notes
 }
 
 // makePassword protects the app with a generated password, which the page shows once.
@@ -78,6 +83,7 @@ func makePassword(ctx context.Context, v *web.Visit) (*web.View, error) {
 	o := &web.Outcome{Heading: string(a.Name) + " now requires basic auth",
 		Line: "The user name is " + info.User + ".", Back: settings(v),
 		Values: []web.Value{{ID: "password", Title: "Password", Text: info.Password.Reveal(), Once: true}}}
+	o.Notes = trafficNotes(info)
 	return web.OutcomeView(v.AppView(a, "settings", "Settings", "/settings"), o,
 		fmt.Sprintf("paas traffic set --basic-auth %s -a %s", info.User, a.Name)), nil
 }

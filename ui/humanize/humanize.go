@@ -76,7 +76,7 @@ func Grouped(n uint64) string {
 func Capital(s string) string {
 	r, n := utf8.DecodeRuneInString(s)
 	word, _, _ := strings.Cut(s, " ")
-	if n == 0 || word != "two-factor" && strings.ContainsAny(strings.TrimRight(word, ".:"), "0123456789._/-") {
+	if n == 0 || word != "two-factor" && word != "sign-in" && strings.ContainsAny(strings.TrimRight(word, ".:"), "0123456789._/-") {
 		return s
 	}
 	return string(unicode.ToUpper(r)) + s[n:]
