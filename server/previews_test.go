@@ -41,7 +41,7 @@ func TestAFailedDeployWithAVolumeReportsTheRestart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.apply("services: {db: {image: x, volumes: [data:/data]}}")
-		err := h.applySteps(h.translate("services: {db: {image: x, volumes: [data:/data], command: crash}}"), 1000)
+		err := h.applySteps(h.translate("services: {db: {image: x, volumes: [data:/data], command: crash 1}}"), 1000)
 		contains(t, fmt.Sprint(err), "v1 is restarting")
 	})
 }

@@ -69,7 +69,7 @@ func TestEjectionIsLoggedOncePerOutage(t *testing.T) {
 
 func TestHoldAndRetireNeverOverlap(t *testing.T) {
 	for range 2000 {
-		u := &Replica{pools: pools{&http.Transport{}, &http.Transport{}}, conns: &connPool{}, changed: func() {}}
+		u := &Replica{h2c: &http.Transport{}, conns: &connPool{}, changed: func() {}}
 		var after atomic.Bool
 		var wg sync.WaitGroup
 		for range 4 {

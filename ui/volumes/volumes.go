@@ -27,12 +27,18 @@ func showVolumes(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	p := &volumesPage{App: a, Volumes: all}
+	var attached []cluster.VolumeName
 	for _, volume := range all {
 		shareable := a.Release != nil && len(a.Release.Processes) > len(volume.Attachments())
-		if (!volume.Attached() || shareable) && a.Service == nil {
+		switch {
+		case a.Service != nil:
+		case !volume.Attached():
 			p.Attachable = append(p.Attachable, volume.Name)
+		case shareable:
+			attached = append(attached, volume.Name)
 		}
 	}
+	p.Attachable = append(p.Attachable, attached...) // the form selects the first
 	page := v.AppView(a, "volumes", "Volumes", "/volumes")
 	page.Command, page.Request, page.Body = "paas volumes -a "+string(a.Name), "/v1/volumes?app="+string(a.Name), p
 	return page, nil
