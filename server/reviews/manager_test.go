@@ -149,6 +149,7 @@ func (b *bed) wantVariables(app cluster.AppName, want ...string) {
 	if err != nil {
 		b.t.Fatal(err)
 	}
+	want = slices.Concat(want, []string{"REVIEW_APP_BRANCH", "REVIEW_APP_PULL_REQUEST", "REVIEW_APP_URL"})
 	if got := slices.Sorted(maps.Keys(a.Config)); !slices.Equal(got, want) {
 		b.t.Errorf("%s has the variables %v, want %v", app, got, want)
 	}

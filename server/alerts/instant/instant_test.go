@@ -53,7 +53,8 @@ func TestOtherQueriesAreRefused(t *testing.T) {
 }
 
 func TestOnlyRulesAboutReplicasAndRequestsNeedTheMetricsStore(t *testing.T) {
-	need := []cluster.AlertName{"replicas-missing", "crash-loop", "out-of-memory", "error-rate", "slow-answers", cluster.AlertNoMetrics}
+	need := []cluster.AlertName{"replicas-missing", "crash-loop", "out-of-memory", "error-rate", "slow-answers",
+		"router-connections", cluster.AlertNoMetrics}
 	for _, r := range cluster.DefaultAlertRules() {
 		if needs := Parse(r.Query) == nil; needs != slices.Contains(need, r.Name) {
 			t.Errorf("%s needs the metrics store: %v", r.Name, needs)
