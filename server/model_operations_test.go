@@ -341,7 +341,7 @@ func (m *model) applyServices(services []string, confirm func([]api.DataMove) bo
 	if err := project.Refusal(plan); err != nil && m.user != nil && namesARole.MatchString(err.Error()) {
 		return errorOf(m.client().PrepareProject(m.ctx(), file.Project, nil))
 	} else if err != nil {
-		return fmt.Errorf("the file can no longer be applied: %v", err)
+		return fmt.Errorf("the file can no longer be applied: %v (%+v)", err, plan.Verdict)
 	}
 	for _, s := range plan.Services {
 		for _, c := range s.Changes {

@@ -100,6 +100,8 @@ func TestModelScenarios(t *testing.T) {
 		"ports follow their app": {steps: []modelStep{{"open a port", 0, 0}, {"open a port", 0, 1}, {"rename", 0, 0}, {"close a port", 0, 0}}},
 		"sign-in survives, and covers review apps": {steps: []modelStep{{"set sign-in", 0, 1}, {"review", 0, 0}, {"deploy", 0, 0},
 			{"roll back", 0, 0}, {"change the leader", 0, 0}}},
+		"a new service leaves room for one with a volume": {steps: []modelStep{{"restore a database and link it", 3, 2}, {"apply", 9, 7},
+			{"review", 3, 10}, {"apply with a seed", 3, 0}}},
 		"a seed runs once": {steps: []modelStep{{"apply with a seed", 0, 0}, {"restart the leader", 0, 0}, {"apply with a seed", 0, 0}}},
 		"build and backup settings survive": {refused: []int{0, 1, 2}, steps: []modelStep{{"set build settings", 2, 1},
 			{"viewer: set build settings", 0, 1}, {"developer: set the backup days", 0, 0}, {"set build settings", 0, 1}, {"deploy", 0, 0},

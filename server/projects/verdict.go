@@ -42,7 +42,11 @@ func (p *pass) verdict() *api.PlanVerdict {
 			}
 		}
 	}
-	st, unplaced := p.place(d.State())
+	vacated := d.State()
+	st, unplaced := p.place(vacated)
+	if len(unplaced) > 0 {
+		st, unplaced = p.place(p.placePinned(vacated, v.Pinned))
+	}
 	if v.Unplaced = slices.DeleteFunc(unplaced, p.unaffected); len(v.Unplaced) > 0 {
 		return v
 	}
@@ -55,6 +59,24 @@ func (p *pass) verdict() *api.PlanVerdict {
 		v.Limit = why
 	}
 	return v
+}
+
+// placePinned returns st with the replicas of the services that have a volume. They keep their node during an apply, so
+// the other services must not be given their room.
+func (p *pass) placePinned(st *cluster.State, pinned []string) *cluster.State {
+	others := slices.DeleteFunc(slices.Clone(p.services), func(s *service) bool { return slices.Contains(pinned, s.Name) })
+	d := st.Draft(st.Index() + 1)
+	for _, s := range others {
+		stopped := *p.app(s)
+		stopped.Stopped = []cluster.ProcessType{s.processType()}
+		d.PutApp(stopped)
+	}
+	st, _ = p.place(d.State())
+	d = st.Draft(st.Index() + 1)
+	for _, s := range others {
+		d.PutApp(*p.app(s))
+	}
+	return d.State()
 }
 
 func (p *pass) hasStandby(s *service) bool {
