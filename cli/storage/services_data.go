@@ -59,6 +59,10 @@ func (s service) exec(script services.Script, args ...string) mesh.ExecRequest {
 func openConsole(ctx context.Context, in *command.Invocation, s service) error {
 	request := s.exec(services.Console, in.Args[1:]...)
 	return oneoff.AttachTerminal(ctx, in, request.Command, func(ctx context.Context, t *command.Terminal) (int, error) {
+		if t.TTY && len(in.Args) > 1 && s.Service.Kind == "postgres" {
+			// Docker can size the terminal after a quick query has ended, and psql then opens its pager for a single line.
+			request = s.exec(services.Console, append([]string{"--pset=pager=off"}, in.Args[1:]...)...)
+		}
 		request.TTY, request.Rows, request.Cols = t.TTY, t.Rows, t.Cols
 		return in.Client.Exec(ctx, request, t)
 	})
