@@ -11,6 +11,7 @@ import (
 
 	"github.com/docker/docker/api/types/build"
 	"github.com/moby/buildkit/session"
+	"github.com/sirupsen/logrus"
 	"golang.org/x/sync/errgroup"
 
 	"paas/builder/source"
@@ -60,6 +61,7 @@ func (s buildSpec) options(id string) build.ImageBuildOptions {
 // image's ID. Two requests belong together: one carries the context, the other
 // runs the build and reports; HTTP/1.1 servers cannot do both at once in one.
 func (e *engine) buildKit(ctx context.Context, s buildSpec, out *output) (string, error) {
+	logrus.SetOutput(io.Discard)                           // the session logs through this global; its failures also fail the build
 	sess, err := session.NewSession(ctx, identity.NewID()) // a key of its own: files of builds with one key are taken for each other
 	if err != nil {
 		return "", fmt.Errorf("open build session: %w", err)

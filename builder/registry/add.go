@@ -3,16 +3,16 @@ package registry
 import (
 	"bufio"
 	"context"
+	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 
-	"github.com/distribution/distribution/v3"
-	"github.com/distribution/distribution/v3/manifest/schema2"
 	"github.com/klauspost/compress/gzip"
-	"github.com/opencontainers/go-digest"
-	"github.com/opencontainers/image-spec/specs-go"
-	v1 "github.com/opencontainers/image-spec/specs-go/v1"
+	"golang.org/x/sync/errgroup"
+
+	"paas/cluster"
 )
 
 // A Layer writes the uncompressed tar of an image's layer. If it fails, nothing of that is stored.
@@ -20,52 +20,57 @@ type Layer func(io.Writer) error
 
 // Add stores an image without the engine, and returns the digest of its manifest. The caller must have called BeginPush.
 func (r *Registry) Add(ctx context.Context, repository string, config []byte, layers []Layer) (string, error) {
-	repo, manifests, err := r.manifests(ctx, repository)
-	if err != nil {
-		return "", err
-	}
-	m := schema2.Manifest{Versioned: specs.Versioned{SchemaVersion: 2}, MediaType: schema2.MediaTypeManifest}
+	var blobs []descriptor
 	for _, layer := range layers {
-		stored, err := addLayer(ctx, repo.Blobs(ctx), layer)
+		blob, err := r.contents.addLayer(layer)
 		if err != nil {
-			return "", err
+			return "", fmt.Errorf("store a layer: %w", err)
 		}
-		m.Layers = append(m.Layers, stored)
+		blobs = append(blobs, blob)
 	}
-	if m.Config, err = repo.Blobs(ctx).Put(ctx, schema2.MediaTypeImageConfig, config); err != nil {
-		return "", fmt.Errorf("store the configuration: %w", err)
-	}
-	m.Config.MediaType = schema2.MediaTypeImageConfig // the store reports a generic one
-	manifest, err := schema2.FromStruct(m)
-	if err != nil {
-		return "", err
-	}
-	d, err := manifests.Put(ctx, manifest)
-	if err != nil {
-		return "", fmt.Errorf("store the manifest: %w", err)
-	}
-	return d.String(), nil
+	return r.contents.addImage(ctx, repository, config, blobs)
 }
 
-// addLayer stores a layer with gzip, which every engine can pull.
-func addLayer(ctx context.Context, blobs distribution.BlobStore, layer Layer) (v1.Descriptor, error) {
-	blob, err := blobs.Create(ctx)
-	if err != nil {
-		return v1.Descriptor{}, fmt.Errorf("store a layer: %w", err)
+// concurrentLinks is the number of links that are written at once, so that they share the wait for the disk.
+const concurrentLinks = 16
+
+// addImage makes an image of stored layers, and returns the digest of its manifest.
+func (s *contents) addImage(ctx context.Context, repository string, config []byte, layers []descriptor) (string, error) {
+	if !validRepository(repository) {
+		return "", fmt.Errorf("invalid repository %.80q", repository)
 	}
-	sum := digest.Canonical.Digester()
-	buffered := bufio.NewWriterSize(io.MultiWriter(blob, sum.Hash()), 1<<20)
+	m := manifest{SchemaVersion: 2, MediaType: dockerManifestType, Layers: layers,
+		Config: descriptor{MediaType: dockerConfigType, Digest: digestOf(config), SizeBytes: int64(len(config))}}
+	var g errgroup.Group
+	g.SetLimit(concurrentLinks)
+	g.Go(func() error { return s.put(cluster.Content{Repository: repository, Digest: m.Config.Digest}, config) })
+	for _, layer := range layers {
+		g.Go(func() error { return s.link(cluster.Content{Repository: repository, Digest: layer.Digest}) })
+	}
+	data, err := json.MarshalIndent(m, "", "   ")
+	if err := errors.Join(err, g.Wait(), ctx.Err()); err != nil {
+		return "", err
+	}
+	image := cluster.Image{Repository: repository, Digest: digestOf(data)}
+	return image.Digest, s.put(image.Manifest(), data)
+}
+
+// addLayer stores a layer with gzip, which every engine can pull. It is in no repository yet.
+func (s *contents) addLayer(layer Layer) (descriptor, error) {
+	f, err := s.create()
+	if err != nil {
+		return descriptor{}, err
+	}
+	defer f.Discard()
+	sum := sha256.New()
+	buffered := bufio.NewWriterSize(io.MultiWriter(f, sum), 1<<20)
 	compressed := gzip.NewWriter(buffered)
-	if err = layer(compressed); err == nil {
-		err = errors.Join(compressed.Close(), buffered.Flush())
+	if err := errors.Join(layer(compressed), compressed.Close(), buffered.Flush()); err != nil {
+		return descriptor{}, err
 	}
-	var stored v1.Descriptor
-	if err == nil {
-		stored, err = blob.Commit(ctx, v1.Descriptor{Digest: sum.Digest()})
+	blob := descriptor{MediaType: dockerLayerType, Digest: fmt.Sprintf("%s%x", digestPrefix, sum.Sum(nil))}
+	if blob.SizeBytes, err = f.Seek(0, io.SeekCurrent); err != nil {
+		return descriptor{}, err
 	}
-	if err != nil {
-		_ = blob.Cancel(context.WithoutCancel(ctx)) // otherwise Trim removes the upload
-		return v1.Descriptor{}, fmt.Errorf("store a layer: %w", err)
-	}
-	return v1.Descriptor{MediaType: schema2.MediaTypeLayer, Digest: stored.Digest, Size: stored.Size}, nil
+	return blob, withParents(s.file(cluster.Content{Digest: blob.Digest}), f.Commit)
 }

@@ -1,16 +1,15 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
 	"time"
-
-	"github.com/distribution/distribution/v3"
-	"github.com/distribution/distribution/v3/registry/storage"
-	"github.com/distribution/distribution/v3/registry/storage/driver"
-	"github.com/opencontainers/go-digest"
-	v1 "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"paas/cluster"
 	"paas/wait"
@@ -81,7 +80,7 @@ func (r *Registry) Drop(ctx context.Context, keep map[Key]bool) (int, error) {
 // Trim is like Drop, but also removes unfinished uploads, and always looks for unreferenced blobs.
 // The caller must have called BeginCollection.
 func (r *Registry) Trim(ctx context.Context, keep map[Key]bool) (int, error) {
-	r.forgetUploads(ctx) // no push is in progress
+	r.forgetUploads() // no push is in progress
 	n, err := r.dropManifests(ctx, keep)
 	if err == nil {
 		err = r.sweep(ctx)
@@ -97,14 +96,14 @@ func (r *Registry) HasFresh() bool {
 }
 
 func (r *Registry) dropManifests(ctx context.Context, keep map[Key]bool) (int, error) {
-	repositories, err := r.repositories(ctx)
+	repositories, err := r.contents.repositories()
 	if err != nil {
 		return 0, err
 	}
 	dropped := 0
 	for _, name := range repositories {
-		n, err := r.dropFrom(ctx, name, keep)
-		if err != nil {
+		n, err := r.contents.dropFrom(name, keep)
+		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return dropped, fmt.Errorf("clean repository %s: %w", name, err)
 		}
 		dropped += n
@@ -112,86 +111,126 @@ func (r *Registry) dropManifests(ctx context.Context, keep map[Key]bool) (int, e
 	return dropped, nil
 }
 
-// sweep removes the blobs that no manifest references.
-func (r *Registry) sweep(ctx context.Context) error {
-	// A registry that never received an image lacks one of these folders, and MarkAndSweep reports that with an untyped
-	// error.
-	for _, path := range []string{"/docker/registry/v2/repositories", "/docker/registry/v2/blobs"} {
-		if _, err := r.driver.Stat(ctx, path); absent(err) {
-			return nil
+// dropFrom deletes the manifests of a repository that are not kept, with their tags, and returns their number.
+func (s *contents) dropFrom(name string, keep map[Key]bool) (int, error) {
+	all, err := digestsIn(s.inRepository(name, revisionsDir))
+	if err != nil {
+		return 0, err
+	}
+	kept := map[string]bool{}
+	for _, digest := range all {
+		if keep[Key{name, digest}] {
+			if err := s.mark(cluster.Image{Repository: name, Digest: digest}.Manifest(), kept); err != nil {
+				return 0, err
+			}
 		}
 	}
-	if err := storage.MarkAndSweep(ctx, r.driver, r.names, storage.GCOpts{Quiet: true}); err != nil {
+	if len(kept) == 0 {
+		return len(all), s.removeRepository(name)
+	}
+	tags, err := subfolders(s.inRepository(name, tagsDir))
+	if err != nil {
+		return 0, err
+	}
+	for _, tag := range tags {
+		digest, err := readLink(s.tagFile(name, tag))
+		if err == nil && !kept[digest] {
+			err = os.RemoveAll(s.inRepository(name, tagsDir, tag))
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
+	return removeUnmarked(s.inRepository(name, revisionsDir), kept)
+}
+
+func (s *contents) removeRepository(name string) error {
+	for _, dir := range []string{"_manifests", "_layers", uploadsDir} {
+		if err := os.RemoveAll(s.inRepository(name, dir)); err != nil {
+			return err
+		}
+	}
+	_ = os.Remove(s.inRepository(name)) // it stays if it contains another repository
+	return nil
+}
+
+// mark adds the digests of a manifest and of all that it names to marked. A manifest that was damaged stands for all
+// blobs of its repository, until it has been copied again.
+func (s *contents) mark(c cluster.Content, marked map[string]bool) error {
+	marked[c.Digest] = true
+	refs, err := s.references(c)
+	if errors.Is(err, fs.ErrNotExist) {
+		if !s.linked(c) { // another platform of a list
+			return nil
+		}
+		blobs, err := digestsIn(s.inRepository(c.Repository, layersDir))
+		for _, digest := range blobs {
+			marked[digest] = true
+		}
+		return err
+	}
+	for _, ref := range refs {
+		if ref.Kind == cluster.ContentBlob {
+			marked[ref.Digest] = true
+		} else if err := s.mark(ref.Content, marked); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// sweep removes the blobs that no manifest references.
+func (r *Registry) sweep(ctx context.Context) error {
+	s := r.contents
+	names, err := s.repositories()
+	if err != nil {
+		return err
+	}
+	used := map[string]bool{}
+	for _, name := range names {
+		own, err := s.sweepLinks(name)
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return fmt.Errorf("clean repository %s: %w", name, err)
+		}
+		maps.Copy(used, own)
+	}
+	groups, err := subfolders(filepath.Join(s.root, blobsDir))
+	for _, group := range groups {
+		_, failed := removeUnmarked(filepath.Join(s.root, blobsDir, group), used)
+		err = cmp.Or(err, failed)
+	}
+	if err != nil {
 		return fmt.Errorf("collect registry garbage: %w", err)
 	}
 	return nil
 }
 
-func (r *Registry) repositories(ctx context.Context) ([]string, error) {
-	all, ok := r.names.(distribution.RepositoryEnumerator)
-	if !ok {
-		return nil, errors.New("the registry cannot list its repositories")
-	}
-	var names []string
-	err := all.Enumerate(ctx, func(name string) error {
-		names = append(names, name)
-		return nil
-	})
-	if absent(err) {
-		return nil, nil // nothing was ever pushed
-	}
+// sweepLinks returns the digests that a repository uses, and removes its links to other blobs.
+func (s *contents) sweepLinks(name string) (map[string]bool, error) {
+	manifests, err := digestsIn(s.inRepository(name, revisionsDir))
 	if err != nil {
-		return nil, fmt.Errorf("list repositories: %w", err)
+		return nil, err
 	}
-	return names, nil
+	used := map[string]bool{}
+	for _, digest := range manifests {
+		if err := s.mark(cluster.Image{Repository: name, Digest: digest}.Manifest(), used); err != nil {
+			return nil, err
+		}
+	}
+	_, err = removeUnmarked(s.inRepository(name, layersDir), used)
+	return used, err
 }
 
-func (r *Registry) dropFrom(ctx context.Context, name string, keep map[Key]bool) (int, error) {
-	repo, manifests, err := r.manifests(ctx, name)
-	if err != nil {
-		return 0, err
-	}
-	all, ok := manifests.(distribution.ManifestEnumerator)
-	if !ok {
-		return 0, errors.New("the registry cannot list its manifests")
-	}
-	var gone []digest.Digest
-	kept := 0
-	err = all.Enumerate(ctx, func(d digest.Digest) error {
-		if keep[Key{name, d.String()}] {
-			kept++
-		} else {
-			gone = append(gone, d)
-		}
-		return nil
-	})
-	if err != nil && !absent(err) {
-		return 0, err
-	}
-	for _, d := range gone {
-		tags, err := repo.Tags(ctx).Lookup(ctx, v1.Descriptor{Digest: d})
-		if err != nil && !absent(err) {
-			return 0, err
-		}
-		for _, tag := range tags {
-			if err := repo.Tags(ctx).Untag(ctx, tag); err != nil {
-				return 0, err
+// removeUnmarked removes the folders in dir that are named after an unmarked digest, and returns their number.
+func removeUnmarked(dir string, marked map[string]bool) (removed int, err error) {
+	digests, err := digestsIn(dir)
+	for _, digest := range digests {
+		if !marked[digest] {
+			if err := os.RemoveAll(filepath.Join(dir, hexOf(digest))); err != nil {
+				return removed, err
 			}
-		}
-		if err := manifests.Delete(ctx, d); err != nil {
-			return 0, err
+			removed++
 		}
 	}
-	if kept == 0 && len(gone) > 0 {
-		if err := storage.NewVacuum(ctx, r.driver).RemoveRepository(name); err != nil && !absent(err) {
-			return 0, err
-		}
-	}
-	return len(gone), nil
-}
-
-func absent(err error) bool {
-	var path driver.PathNotFoundError
-	var unknown distribution.ErrRepositoryUnknown
-	return errors.As(err, &path) || errors.As(err, &unknown)
+	return removed, err
 }

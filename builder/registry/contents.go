@@ -43,31 +43,11 @@ func newContents(root string, rotten func(cluster.Content, error)) *contents {
 	return &contents{root: root, rotten: rotten, checked: map[string]time.Time{}}
 }
 
-// blobPath is where the registry's library keeps a blob, below its root.
-func blobPath(digest string) string {
-	hex := digest[len("sha256:"):]
-	return "/docker/registry/v2/blobs/sha256/" + hex[:2] + "/" + hex
-}
-
-// layerPath and revisionPath are where a repository says that a blob or a manifest is
-// its own: files that hold the digest.
-func layerPath(c cluster.Content) string {
-	return "/docker/registry/v2/repositories/" + c.Repository + "/_layers/sha256/" + c.Digest[len("sha256:"):] + "/link"
-}
-
-func revisionPath(c cluster.Content) string {
-	return "/docker/registry/v2/repositories/" + c.Repository + "/_manifests/revisions/sha256/" + c.Digest[len("sha256:"):] + "/link"
-}
-
-func (s *contents) file(c cluster.Content) string {
-	return filepath.Join(s.root, blobPath(c.Digest), "data")
-}
-
 // open returns content and its size; fs.ErrNotExist if it is not here. A manifest is
 // only here if its repository says so: one whose image is being copied is not.
 func (s *contents) open(c cluster.Content) (*os.File, int64, error) {
 	if c.Kind == cluster.ContentManifest {
-		if _, err := os.Stat(filepath.Join(s.root, revisionPath(c))); err != nil {
+		if _, err := os.Stat(s.linkFile(c)); err != nil {
 			return nil, 0, err
 		}
 	}
@@ -231,7 +211,7 @@ func unknown(w http.ResponseWriter, c cluster.Content) {
 // linked reports whether a blob belongs to its repository: only such ones may be named
 // by a manifest there.
 func (s *contents) linked(c cluster.Content) bool {
-	_, err := os.Stat(filepath.Join(s.root, layerPath(c)))
+	_, err := os.Stat(s.linkFile(c))
 	return err == nil
 }
 

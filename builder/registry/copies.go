@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,9 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/distribution/distribution/v3"
-	"github.com/opencontainers/go-digest"
-	v1 "github.com/opencontainers/image-spec/specs-go/v1"
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
@@ -49,6 +47,9 @@ func (r *Registry) copyImage(ctx context.Context, from Sources, image cluster.Im
 
 // copyManifest fetches a manifest with all that it names.
 func (r *Registry) copyManifest(ctx context.Context, from Sources, c cluster.Content) error {
+	if !valid(c) {
+		return cluster.NotFound("image_content", "invalid image name %.300q", c)
+	}
 	data, err := r.contents.read(c)
 	if errors.Is(err, fs.ErrNotExist) {
 		data, err = fetchManifest(ctx, from, c)
@@ -56,23 +57,17 @@ func (r *Registry) copyManifest(ctx context.Context, from Sources, c cluster.Con
 	if err != nil {
 		return err
 	}
-	m, _, err := distribution.UnmarshalManifest(cluster.ManifestType(data), data)
+	refs, err := parseReferences(c.Repository, data)
 	if err != nil {
 		return fmt.Errorf("read manifest %s: %w", c, err)
 	}
-	if err := r.copyReferences(ctx, from, c.Repository, m.References()); err != nil {
+	if err := r.copyReferences(ctx, from, refs); err != nil {
 		return err
 	}
-	_, manifests, err := r.manifests(ctx, c.Repository)
-	if err != nil {
-		return err
+	if !r.hasReferences(ctx, refs) {
+		return cmp.Or[error](ctx.Err(), cluster.NotFound("image_content", "no server has an image of the list %s", c))
 	}
-	if got, err := manifests.Put(ctx, m); err != nil {
-		return fmt.Errorf("store manifest %s: %w", c, err)
-	} else if got.String() != c.Digest {
-		return fmt.Errorf("store manifest %s: got digest %s", c, got)
-	}
-	return nil
+	return r.contents.put(c, data)
 }
 
 func fetchManifest(ctx context.Context, from Sources, c cluster.Content) (data []byte, err error) {
@@ -88,30 +83,21 @@ func fetchManifest(ctx context.Context, from Sources, c cluster.Content) (data [
 
 // copyReferences fetches what a manifest names. Of the images in a list only those
 // that the others have: a registry holds one platform's.
-func (r *Registry) copyReferences(ctx context.Context, from Sources, repository string, refs []v1.Descriptor) error {
+func (r *Registry) copyReferences(ctx context.Context, from Sources, refs []reference) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(copyStreams)
 	for _, ref := range refs {
-		c := cluster.Content{Repository: repository, Digest: ref.Digest.String()}
-		if _, ok := cluster.ParseContent(c.Path()); !ok {
-			return fmt.Errorf("the image references an invalid digest %.80s", ref.Digest)
-		}
 		g.Go(func() error {
-			if isManifest(ref) {
-				c.Kind = cluster.ContentManifest
-				if err := r.copyManifest(ctx, from, c); cluster.KindOf(err) != cluster.KindNotFound {
+			if ref.Kind == cluster.ContentManifest {
+				if err := r.copyManifest(ctx, from, ref.Content); cluster.KindOf(err) != cluster.KindNotFound {
 					return err
 				}
 				return nil
 			}
-			return r.copyBlob(ctx, from, c, ref.Size)
+			return r.copyBlob(ctx, from, ref.Content, ref.sizeBytes)
 		})
 	}
 	return g.Wait()
-}
-
-func isManifest(d v1.Descriptor) bool {
-	return strings.Contains(d.MediaType, "manifest") || strings.Contains(d.MediaType, "index")
 }
 
 // copyBlob fetches a blob unless it is here. size is what its manifest says, -1 if that
@@ -119,33 +105,16 @@ func isManifest(d v1.Descriptor) bool {
 func (r *Registry) copyBlob(ctx context.Context, from Sources, c cluster.Content, size int64) error {
 	if r.contents.whole(c, size) {
 		// It is another repository's, or this one's: layers are shared between apps.
-		return r.driver.PutContent(ctx, layerPath(c), []byte(c.Digest))
-	}
-	if size >= 0 { // a crash may have left a part of it, and nothing replaces a file that is there
-		if err := r.driver.Delete(ctx, blobPath(c.Digest)); err != nil && !absent(err) {
-			return err
-		}
-	}
-	repo, _, err := r.manifests(ctx, c.Repository)
-	if err != nil {
-		return err
+		return r.contents.link(c)
 	}
 	return from.Fetch(ctx, c, func(body io.Reader, has int64) error {
 		if size >= 0 && has != size {
 			return fmt.Errorf("%s has %d bytes instead of %d", c, has, size)
 		}
-		w, err := repo.Blobs(ctx).Create(ctx)
-		if err != nil {
+		if err := r.contents.write(c, body, has); err != nil {
 			return fmt.Errorf("store %s: %w", c, err)
 		}
-		_, err = io.Copy(w, body)
-		if err == nil {
-			_, err = w.Commit(ctx, v1.Descriptor{Digest: digest.Digest(c.Digest), MediaType: "application/octet-stream"})
-		}
-		if err != nil {
-			return errors.Join(err, w.Cancel(context.WithoutCancel(ctx)))
-		}
-		return nil
+		return r.contents.link(c)
 	})
 }
 

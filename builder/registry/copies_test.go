@@ -229,8 +229,6 @@ func TestHeldImagesComeByThemselves(t *testing.T) {
 	blob := cluster.Content{Repository: "apps/a", Digest: digestOf([]byte("one"))}
 	path := again.contents.file(blob)
 	fixture.WriteFile(t, path, "0ne")
-	again.driver = b.driver
-	again.names = b.names
 	again.Hold(both)
 	await.True(t, "the layer is whole", func() bool {
 		data, err := os.ReadFile(path)

@@ -9,9 +9,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/distribution/distribution/v3"
-
-	"paas/atomicfile"
 	"paas/cluster"
 )
 
@@ -60,13 +57,9 @@ type openContent struct {
 // openImage opens the contents that a manifest references, and then the manifest. The caller closes the returned files,
 // even after an error.
 func (s *contents) openImage(c cluster.Content) (files []openContent, err error) {
-	data, err := s.read(c)
+	refs, err := s.references(c)
 	if err != nil {
 		return nil, err
-	}
-	m, _, err := distribution.UnmarshalManifest(cluster.ManifestType(data), data)
-	if err != nil {
-		return nil, fmt.Errorf("read manifest %s: %w", c, err)
 	}
 	open := func(c cluster.Content) error {
 		f, size, err := s.open(c)
@@ -75,16 +68,14 @@ func (s *contents) openImage(c cluster.Content) (files []openContent, err error)
 		}
 		return err
 	}
-	for _, ref := range m.References() {
-		part := cluster.Content{Repository: c.Repository, Digest: ref.Digest.String()}
-		if !isManifest(ref) {
-			if err := open(part); err != nil {
+	for _, ref := range refs {
+		if ref.Kind == cluster.ContentBlob {
+			if err := open(ref.Content); err != nil {
 				return files, err
 			}
 			continue
 		}
-		part.Kind = cluster.ContentManifest
-		inner, err := s.openImage(part)
+		inner, err := s.openImage(ref.Content)
 		files = append(files, inner...)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) { // a registry holds only one platform of a list
 			return files, err
@@ -95,41 +86,17 @@ func (s *contents) openImage(c cluster.Content) (files []openContent, err error)
 
 // Put adds a piece to the registry in dir, which must not be running. Pieces must come in the order of Read.
 func Put(dir string, p Piece) error {
-	if _, ok := cluster.ParseContent(p.Path()); !ok {
+	if !valid(p.Content) {
 		return fmt.Errorf("store image content: invalid digest %.80q", p.Digest)
 	}
 	s := &contents{root: filepath.Join(dir, "blobs")}
 	if p.Body != nil {
-		if err := writeContent(s.file(p.Content), p.Verified(p.Body, p.Size)); err != nil {
+		if err := s.write(p.Content, p.Body, p.Size); err != nil {
 			return fmt.Errorf("store %s: %w", p.Content, err)
 		}
 	}
 	if !s.whole(p.Content, p.Size) {
 		return fmt.Errorf("store %s: its bytes are missing", p.Content)
 	}
-	link := layerPath(p.Content)
-	if p.Kind == cluster.ContentManifest {
-		link = revisionPath(p.Content)
-	}
-	link = filepath.Join(s.root, link)
-	if err := os.MkdirAll(filepath.Dir(link), 0o700); err != nil {
-		return fmt.Errorf("store %s: %w", p.Content, err)
-	}
-	return atomicfile.Write(link, []byte(p.Digest), 0o600)
-}
-
-// writeContent copies r to a file and syncs it.
-func writeContent(file string, r io.Reader) error {
-	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
-		return err
-	}
-	f, err := os.OpenFile(file, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(f, r)
-	if err == nil {
-		err = f.Sync()
-	}
-	return errors.Join(err, f.Close())
+	return s.link(p.Content)
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"log/slog"
 	"net"
@@ -16,14 +15,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/distribution/distribution/v3"
-	"github.com/distribution/distribution/v3/configuration"
-	"github.com/distribution/distribution/v3/registry/handlers"
-	"github.com/distribution/distribution/v3/registry/storage"
-	"github.com/distribution/distribution/v3/registry/storage/driver"
-	"github.com/distribution/distribution/v3/registry/storage/driver/filesystem"
-	"github.com/distribution/reference"
-	"github.com/sirupsen/logrus"
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 
@@ -52,10 +43,6 @@ type Config struct {
 type Registry struct {
 	endpoint cluster.RegistryEndpoint
 	listener net.Listener
-	app      *handlers.App
-	handler  http.Handler
-	driver   driver.StorageDriver
-	names    distribution.Namespace
 	contents *contents
 	sources  Sources
 	logger   *slog.Logger
@@ -111,9 +98,6 @@ func New(c Config) (*Registry, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open registry: %w", err)
 	}
-	// The library logs through a global; what matters of it reaches the log as
-	// failed pushes and through serve's 5xx lines.
-	logrus.SetOutput(io.Discard)
 	root := filepath.Join(dir, "blobs")
 	r := &Registry{
 		logger: logger, sources: c.Sources, gate: semaphore.NewWeighted(wholeGate),
@@ -124,36 +108,12 @@ func New(c Config) (*Registry, error) {
 		r.sources = noSources{}
 	}
 	r.contents = newContents(root, r.rotten)
-	if r.driver, err = filesystem.FromParameters(map[string]any{"rootdirectory": root}); err != nil {
-		return nil, fmt.Errorf("open registry: %w", err)
-	}
-	if r.names, err = storage.NewRegistry(context.Background(), r.driver, storage.EnableDelete); err != nil {
-		return nil, fmt.Errorf("open registry: %w", err)
-	}
 	if r.listener, err = listen(filepath.Join(dir, "address"), c.Addr, logger); err != nil {
 		return nil, err
 	}
 	r.endpoint = cluster.RegistryEndpoint{Address: r.listener.Addr().String(), Username: registryUser, Password: cluster.Redacted(password)}
-	r.forgetUploads(context.Background())
-	r.app = handlers.NewApp(context.Background(), registryConfig(root, password))
-	r.handler = r.guard(r.app)
+	r.forgetUploads()
 	return r, nil
-}
-
-func registryConfig(root, secret string) *configuration.Configuration {
-	c := &configuration.Configuration{
-		Storage: configuration.Storage{
-			"filesystem":  configuration.Parameters{"rootdirectory": root},
-			"delete":      configuration.Parameters{"enabled": true},
-			"redirect":    configuration.Parameters{"disable": true},
-			"maintenance": configuration.Parameters{"uploadpurging": map[any]any{"enabled": false}},
-		},
-	}
-	c.HTTP.Secret = secret
-	c.HTTP.RelativeURLs = true
-	c.Log.AccessLog.Disabled = true
-	c.Catalog.MaxEntries = 1000
-	return c
 }
 
 // keptSecret reads a password, or makes one and keeps it.
@@ -227,7 +187,7 @@ func (r *Registry) Run(ctx context.Context) error {
 // serve runs the HTTP server until ctx ends.
 func (r *Registry) serve(ctx context.Context) error {
 	srv := &http.Server{
-		Handler: r.handler, ReadHeaderTimeout: 30 * time.Second, IdleTimeout: 5 * time.Minute,
+		Handler: r.guard(), ReadHeaderTimeout: 30 * time.Second, IdleTimeout: 5 * time.Minute,
 		ErrorLog: slog.NewLogLogger(r.logger.Handler(), slog.LevelDebug),
 	}
 	g, ctx := errgroup.WithContext(ctx)
@@ -246,28 +206,24 @@ func (r *Registry) serve(ctx context.Context) error {
 		}
 		return nil
 	})
-	return errors.Join(g.Wait(), r.app.Shutdown())
+	return g.Wait()
 }
 
 // forgetUploads removes what pushes left unfinished. It must run before anything
 // is served, or by who holds the gate.
-func (r *Registry) forgetUploads(ctx context.Context) {
-	// A registry that never took a push has no such folder, and PurgeUploads hides
-	// that behind an error of no type.
-	if _, err := r.driver.Stat(ctx, "/docker/registry/v2/repositories"); absent(err) {
-		return
+func (r *Registry) forgetUploads() {
+	names, err := r.contents.repositories()
+	for _, name := range names {
+		err = errors.Join(err, os.RemoveAll(r.contents.inRepository(name, uploadsDir)))
 	}
-	_, errs := storage.PurgeUploads(ctx, r.driver, time.Now(), true)
-	for _, err := range errs {
-		if !absent(err) {
-			r.logger.Warn("unfinished upload left in the registry", "err", err)
-		}
+	if err := errors.Join(err, os.RemoveAll(filepath.Join(r.contents.root, incomingDir))); err != nil {
+		r.logger.Warn("unfinished upload left in the registry", "err", err)
 	}
 }
 
 // guard asks for the password, lets nobody write but the builder's own pushes,
-// and logs what the library could not do.
-func (r *Registry) guard(next http.Handler) http.Handler {
+// and logs server errors.
+func (r *Registry) guard() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		user, password, _ := req.BasicAuth()
 		if !r.endpoint.Admits(user, password) {
@@ -282,21 +238,20 @@ func (r *Registry) guard(next http.Handler) http.Handler {
 			return
 		}
 		rec := &statusRecorder{ResponseWriter: w}
-		r.answer(rec, req, next)
+		r.answer(rec, req)
 		if rec.status >= http.StatusInternalServerError {
 			r.logger.Error("registry request failed", "method", req.Method, "path", req.URL.Path, "status", rec.status)
 		}
 	})
 }
 
-// answer reads content by digest here, and leaves the rest of the protocol to next: tags,
-// and what pushes say.
-func (r *Registry) answer(w http.ResponseWriter, req *http.Request, next http.Handler) {
+// answer reads content by digest here, and leaves the rest of the protocol to servePush.
+func (r *Registry) answer(w http.ResponseWriter, req *http.Request) {
 	c, ok := cluster.ParseContent(req.URL.Path)
 	read := req.Method == http.MethodGet || req.Method == http.MethodHead && c.Kind == cluster.ContentManifest
 	switch {
 	case !ok || !read && req.Method != http.MethodHead:
-		next.ServeHTTP(w, req)
+		r.servePush(w, req)
 		return
 	case !read && !r.contents.linked(c): // a push asks whether it has to send a blob: yes, if another repository alone has it
 		unknown(w, c)
@@ -327,70 +282,3 @@ func (s *statusRecorder) WriteHeader(status int) {
 
 // Unwrap lets http.ResponseController reach the connection.
 func (s *statusRecorder) Unwrap() http.ResponseWriter { return s.ResponseWriter }
-
-// manifests returns a repository's manifests.
-func (r *Registry) manifests(ctx context.Context, repository string) (distribution.Repository, distribution.ManifestService, error) {
-	named, err := reference.WithName(repository)
-	if err != nil {
-		return nil, nil, fmt.Errorf("open repository %s: %w", repository, err)
-	}
-	repo, err := r.names.Repository(ctx, named)
-	if err != nil {
-		return nil, nil, fmt.Errorf("open repository %s: %w", repository, err)
-	}
-	m, err := repo.Manifests(ctx)
-	if err != nil {
-		return nil, nil, fmt.Errorf("open repository %s: %w", repository, err)
-	}
-	return repo, m, nil
-}
-
-// Tagged returns the digest of the manifest that a tag names; "" if there is none.
-func (r *Registry) Tagged(ctx context.Context, repository, tag string) (string, error) {
-	repo, _, err := r.manifests(ctx, repository)
-	if err != nil {
-		return "", err
-	}
-	d, err := repo.Tags(ctx).Get(ctx, tag)
-	var unknown distribution.ErrTagUnknown
-	if errors.As(err, &unknown) || absent(err) {
-		return "", nil
-	}
-	if err != nil {
-		return "", fmt.Errorf("read tag %s:%s: %w", repository, tag, err)
-	}
-	return d.Digest.String(), nil
-}
-
-// Has reports whether an image's manifest and everything it names is there, by size.
-func (r *Registry) Has(ctx context.Context, image cluster.Image) bool {
-	return r.complete(ctx, image.Manifest())
-}
-
-func (r *Registry) complete(ctx context.Context, c cluster.Content) bool {
-	if _, ok := cluster.ParseContent(c.Path()); !ok || ctx.Err() != nil {
-		return false
-	}
-	data, err := r.contents.read(c)
-	if err != nil {
-		return false
-	}
-	m, _, err := distribution.UnmarshalManifest(cluster.ManifestType(data), data)
-	if err != nil {
-		return false
-	}
-	lists, listed := 0, 0
-	for _, ref := range m.References() {
-		part := cluster.Content{Repository: c.Repository, Digest: ref.Digest.String()}
-		if isManifest(ref) { // of a list: for one platform
-			part.Kind = cluster.ContentManifest
-			lists++
-			if r.complete(ctx, part) {
-				listed++
-			}
-		} else if !r.contents.whole(part, ref.Size) {
-			return false
-		}
-	}
-	return lists == 0 || listed > 0
-}

@@ -13,8 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/opencontainers/go-digest"
-
 	"paas/builder/registry/registrytest"
 	"paas/cluster"
 	"paas/scripts/fixture"
@@ -49,8 +47,6 @@ func (r *Registry) put(t *testing.T, repository, layer string) cluster.Image {
 	return registrytest.Push(t, r.endpoint, repository, "tag-"+digestOf([]byte(layer))[7:15], layer)
 }
 
-func digestOf(b []byte) string { return digest.FromBytes(b).String() }
-
 func TestRegistryDrop(t *testing.T) {
 	r, _ := openRegistry(t, t.TempDir(), Config{})
 	if n, err := r.Drop(t.Context(), nil); n != 0 || err != nil {
@@ -70,7 +66,7 @@ func TestRegistryDrop(t *testing.T) {
 			t.Errorf("layer %s: %s", layer, resp.Status)
 		}
 	}
-	if names, err := r.repositories(t.Context()); err != nil || len(names) != 1 || names[0] != "apps/blog" {
+	if names, err := r.contents.repositories(); err != nil || len(names) != 1 || names[0] != "apps/blog" {
 		t.Errorf("repositories %v %v", names, err)
 	}
 	if again := r.put(t, "apps/shop", "one"); again != other || !r.Has(t.Context(), again) {
@@ -300,7 +296,7 @@ func TestTrimDropsUnfinishedUploads(t *testing.T) {
 	if all, _ := filepath.Glob(filepath.Join(dir, unfinished)); len(all) != 1 {
 		t.Fatalf("before: %v", all)
 	}
-	r.forgetUploads(t.Context())
+	r.forgetUploads()
 	if err := r.sweep(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/distribution/distribution/v3"
-
 	"paas/cluster"
 	"paas/wait"
 )
@@ -50,25 +48,16 @@ func (r *Registry) scrub(ctx context.Context) {
 
 // parts are a manifest and all that it names.
 func (r *Registry) parts(c cluster.Content) []cluster.Content {
-	data, err := r.contents.read(c)
+	refs, err := r.contents.references(c)
 	if err != nil {
 		return nil // catchUp is about to fetch it
 	}
 	all := []cluster.Content{c}
-	m, _, err := distribution.UnmarshalManifest(cluster.ManifestType(data), data)
-	if err != nil {
-		return all
-	}
-	for _, ref := range m.References() {
-		part := cluster.Content{Repository: c.Repository, Digest: ref.Digest.String()}
-		if _, ok := cluster.ParseContent(part.Path()); !ok {
-			continue
-		}
-		if isManifest(ref) {
-			part.Kind = cluster.ContentManifest
-			all = append(all, r.parts(part)...)
+	for _, ref := range refs {
+		if ref.Kind == cluster.ContentManifest {
+			all = append(all, r.parts(ref.Content)...)
 		} else {
-			all = append(all, part)
+			all = append(all, ref.Content)
 		}
 	}
 	return all

@@ -42,8 +42,8 @@ func Push(t testing.TB, to cluster.RegistryEndpoint, repository, tag, layer stri
 	descriptors := make([]map[string]any, 2)
 	for i, blob := range [][]byte{config, []byte(layer)} {
 		start := Request(t, to, http.MethodPost, "/v2/"+repository+"/blobs/uploads/", "", nil)
-		at := start.Header.Get("Location")
-		done := Request(t, to, http.MethodPut, at+"&digest="+digestOf(blob), "application/octet-stream", blob)
+		at, query, _ := strings.Cut(start.Header.Get("Location"), "?")
+		done := Request(t, to, http.MethodPut, at+"?digest="+digestOf(blob)+"&"+query, "application/octet-stream", blob)
 		if done.StatusCode != http.StatusCreated {
 			t.Fatalf("upload: %s", done.Status)
 		}
