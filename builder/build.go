@@ -262,6 +262,7 @@ func (j *job) ownSpec(ctx context.Context, root *os.Root) (spec buildSpec, err e
 		return spec, err
 	}
 	spec = buildSpec{dockerfile: j.found.Dockerfile, source: text, target: b.Target, args: j.dockerfileArgs(text)}
+	spec.base = certainBase(text, j.use.Bases)
 	spec.context, spec.apart, err = j.contextOf(ctx, root, text)
 	return spec, err
 }
@@ -290,6 +291,8 @@ func (j *job) contextOf(ctx context.Context, root *os.Root, text []byte) (t *sou
 
 func (j *job) buildAndFinish(ctx context.Context, began time.Time, s buildSpec) (res *Result, err error) {
 	s.stages = j.stagesPrefix()
+	stop := j.b.prepareBase(ctx, s.base)
+	defer stop()
 	err = j.withImage(ctx, began, s, func(facts detect.ImageFacts) (err error) {
 		res, err = j.finish(ctx, facts)
 		return err
@@ -359,6 +362,9 @@ func (j *job) buildWith(ctx context.Context, kind Engine, s buildSpec) (id strin
 	}
 	if kind == EngineBuildKit {
 		j.isolate(ctx, &s)
+		if s.apart == nil && s.context.Syncable() {
+			s.apart = s.source // the engine would store an uploaded context twice, as a tar and unpacked
+		}
 	}
 	if s.args, err = j.engineArgs(kind, s.args); err != nil {
 		return "", err

@@ -25,6 +25,7 @@ type buildSpec struct {
 	apart      []byte              // replaces the one in the context, which may lack it: for BuildKit only
 	text       func(Engine) string // writes it, unless it is in the tree
 	target     string
+	base       string // the image of the last stage; "" if it is not known
 	args       map[string]string
 	labels     map[string]string
 	tag        string // a name that lasts as long as the build
@@ -58,7 +59,8 @@ func (s buildSpec) options(id string) build.ImageBuildOptions {
 }
 
 // buildKit builds with BuildKit through the engine's own API and returns the
-// image's ID. Two requests belong together: one carries the context, the other
+// image's ID. The engine fetches the files through the session if s.apart is set.
+// Otherwise two requests belong together: one carries the context, the other
 // runs the build and reports; HTTP/1.1 servers cannot do both at once in one.
 func (e *engine) buildKit(ctx context.Context, s buildSpec, out *output) (string, error) {
 	logrus.SetOutput(io.Discard)                           // the session logs through this global; its failures also fail the build

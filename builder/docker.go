@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -21,6 +22,7 @@ import (
 
 	"paas/builder/cgroup"
 	"paas/builder/detect"
+	"paas/builder/layerstore"
 	"paas/builder/plain"
 	"paas/cluster"
 	"paas/docker"
@@ -149,6 +151,26 @@ func (e *engine) facts(ctx context.Context, ref string, options ...client.ImageI
 	}
 	slices.Sort(facts.Ports)
 	return facts, true, nil
+}
+
+// imageLocation is where the engine keeps an image.
+type imageLocation struct {
+	root    string // the engine's data directory
+	id      string
+	diffIDs []string
+}
+
+// locate returns the location of an image, or errNoImageFiles if package layerstore does not know the engine's store.
+func (e *engine) locate(ctx context.Context, ref string) (imageLocation, error) {
+	in, err := e.client().ImageInspect(ctx, ref)
+	if err != nil {
+		return imageLocation{}, unreachable("inspect image "+ref, err)
+	}
+	top := in.GraphDriver.Data["UpperDir"] // ROOT/overlay2/ID/diff
+	if in.GraphDriver.Name != layerstore.Driver || top == "" {
+		return imageLocation{}, errNoImageFiles
+	}
+	return imageLocation{root: filepath.Join(top, "../../.."), id: in.ID, diffIDs: in.RootFS.Layers}, nil
 }
 
 // tag gives an image one more name.

@@ -102,7 +102,7 @@ func (j *job) describeConfig(res *Result) (err error) {
 	return nil
 }
 
-// store pushes the image unless the registry has it, and pins its digest.
+// store exports the image unless the registry has it, and pins its digest.
 func (j *job) store(ctx context.Context, facts detect.ImageFacts) (cluster.Image, error) {
 	if j.upload != nil {
 		return j.storeUpload(ctx)
@@ -129,7 +129,7 @@ func (j *job) store(ctx context.Context, facts detect.ImageFacts) (cluster.Image
 	}
 	if image.Digest == "" || !b.registry.Has(ctx, image) {
 		j.step("Storing the image (%s)", format.Bytes(facts.SizeBytes))
-		if err := b.engine.push(ctx, local+":"+tag, facts.Arch, b.registry.Endpoint()); err != nil {
+		if err := b.export(ctx, image, tag); err != nil {
 			return image, err
 		}
 		if image.Digest, err = b.registry.Tagged(ctx, image.Repository, tag); err != nil {

@@ -57,7 +57,7 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 		return nil, err
 	}
 	result, err := j.buildAndFinish(ctx, began, buildSpec{
-		context: t, dockerfile: generatedName, args: j.settings.Manifest.Build.Args,
+		context: t, dockerfile: generatedName, args: j.settings.Manifest.Build.Args, base: cmp.Or(o.SiteServer, o.Base.Run),
 		text:   func(e Engine) string { return text(e) + rules },
 		labels: map[string]string{docker.LabelGenerated: string(j.found.Method)},
 	})

@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"bufio"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -9,7 +8,6 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/klauspost/compress/gzip"
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
@@ -22,7 +20,7 @@ type Layer func(io.Writer) error
 func (r *Registry) Add(ctx context.Context, repository string, config []byte, layers []Layer) (string, error) {
 	var blobs []descriptor
 	for _, layer := range layers {
-		blob, err := r.contents.addLayer(layer)
+		blob, err := r.contents.addLayer(ctx, layer)
 		if err != nil {
 			return "", fmt.Errorf("store a layer: %w", err)
 		}
@@ -56,16 +54,14 @@ func (s *contents) addImage(ctx context.Context, repository string, config []byt
 }
 
 // addLayer stores a layer with gzip, which every engine can pull. It is in no repository yet.
-func (s *contents) addLayer(layer Layer) (descriptor, error) {
+func (s *contents) addLayer(ctx context.Context, layer Layer) (descriptor, error) {
 	f, err := s.create()
 	if err != nil {
 		return descriptor{}, err
 	}
 	defer f.Discard()
 	sum := sha256.New()
-	buffered := bufio.NewWriterSize(io.MultiWriter(f, sum), 1<<20)
-	compressed := gzip.NewWriter(buffered)
-	if err := errors.Join(layer(compressed), compressed.Close(), buffered.Flush()); err != nil {
+	if err := compress(ctx, io.MultiWriter(f, sum), layer); err != nil {
 		return descriptor{}, err
 	}
 	blob := descriptor{MediaType: dockerLayerType, Digest: fmt.Sprintf("%s%x", digestPrefix, sum.Sum(nil))}

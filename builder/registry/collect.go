@@ -199,7 +199,7 @@ func (r *Registry) sweep(ctx context.Context) error {
 		_, failed := removeUnmarked(filepath.Join(s.root, blobsDir, group), used)
 		err = cmp.Or(err, failed)
 	}
-	if err != nil {
+	if err = cmp.Or(err, s.sweepIndex(used)); err != nil {
 		return fmt.Errorf("collect registry garbage: %w", err)
 	}
 	return nil

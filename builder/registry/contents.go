@@ -34,6 +34,8 @@ type contents struct {
 	// rotten is told what was dropped.
 	rotten func(cluster.Content, error)
 	checks singleflight.Group
+	// storing maps the diff IDs of the layers that are being stored to channels, which are closed afterwards.
+	storing sync.Map
 
 	mu      sync.Mutex
 	checked map[string]time.Time // by digest; guarded by mu

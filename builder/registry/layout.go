@@ -19,6 +19,7 @@ const (
 	blobsDir        = "docker/registry/v2/blobs/sha256"
 	repositoriesDir = "docker/registry/v2/repositories"
 	incomingDir     = "incoming" // files that are being written
+	indexDir        = "diffids"  // the blob of each SharedLayer
 )
 
 // The folders of a repository. A link is a file that holds a digest.
