@@ -18,6 +18,8 @@ const (
 	// A starting replica is checked often, so that it serves as soon as it listens.
 	bootCheckFirst = 25 * time.Millisecond
 	bootCheckLimit = time.Second
+	// bootDialFirst replaces bootCheckFirst while the port is closed, when a check costs the app nothing.
+	bootDialFirst = 10 * time.Millisecond
 	// settleTime is how long a replica without a port must run to be healthy.
 	settleTime = time.Second
 
@@ -101,7 +103,7 @@ func (r *replica) attend(live context.Context) (happening, []string) {
 				r.reportBoot(live, check, last)
 				told = time.Now()
 			}
-			timer.Reset(r.nextWait(check, time.Since(begun)))
+			timer.Reset(r.nextWait(check, time.Since(begun), last))
 		case <-calm.C:
 			r.obs.Reason = ""
 			r.publish(nil)
@@ -191,8 +193,11 @@ func (r *replica) firstWait(c cluster.Check) time.Duration {
 	return cmp.Or(c.Interval, cluster.DefaultCheckInterval)
 }
 
-// nextWait is the time to the check after one, since the phase began.
-func (r *replica) nextWait(c cluster.Check, since time.Duration) time.Duration {
+// nextWait returns the time to the next check. since is the age of the phase, and last the previous result.
+func (r *replica) nextWait(c cluster.Check, since time.Duration, last error) time.Duration {
+	if r.phase == phaseStarting && errors.Is(last, errRefused) {
+		return min(max(bootDialFirst, since/50), bootCheckLimit)
+	}
 	if r.phase == phaseStarting {
 		return min(max(bootCheckFirst, since/5), bootCheckLimit)
 	}

@@ -110,13 +110,15 @@ func checkH2C(ctx context.Context, address string) error {
 	return nil
 }
 
+var errRefused = errors.New("refuses connections")
+
 // plainDialError describes a connection failure for users.
 func plainDialError(err error, address string) error {
 	_, port, _ := net.SplitHostPort(address)
 	what := "port " + port
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return errors.New(what + " refuses connections")
+		return fmt.Errorf("%s %w", what, errRefused)
 	case errors.Is(err, context.DeadlineExceeded):
 		return errors.New(what + " did not respond in time")
 	case errors.Is(err, syscall.ECONNRESET):
