@@ -60,6 +60,17 @@ CMD ["python3"]
 D
 }
 
+make_flask() {
+  keep paas-test/flask && return
+  make_python
+  make_wheels flask gunicorn
+  build paas-test/flask <<'D'
+FROM python:3-slim
+COPY wheels /wheels
+ENV PIP_NO_INDEX=1 PIP_FIND_LINKS=/wheels PIP_DISABLE_PIP_VERSION_CHECK=1
+D
+}
+
 # make_python_with TAG PACKAGE… gives pip an index in a folder. The wheel of each package there only
 # calls the image's program of that name.
 make_python_with() {
