@@ -52,3 +52,24 @@ func TestDockerExportedImagesCanBePulled(t *testing.T) {
 		})
 	}
 }
+
+// Otherwise an upgrade of paas would store and deploy unchanged images again.
+func TestDockerExportKeepsTheDigestOfAPushedImage(t *testing.T) {
+	h := newHarness(t, nil)
+	ref := h.Endpoint().Address + "/apps/blog:pushed"
+	fixture.Docker(t, "tag", "busybox", ref)
+	end, err := h.registry.BeginPush(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer end()
+	err = errors.Join(h.engine.push(t.Context(), ref, "", h.Endpoint()),
+		h.exportFiles(t.Context(), ref, cluster.Image{Repository: "apps/blog"}, "read"))
+	if errors.Is(err, errNoImageFiles) {
+		t.Skip(err)
+	}
+	pushed, _ := h.registry.Tagged(t.Context(), "apps/blog", "pushed")
+	if read, _ := h.registry.Tagged(t.Context(), "apps/blog", "read"); err != nil || read != pushed {
+		t.Errorf("pushed %s, read %s: %v", pushed, read, err)
+	}
+}

@@ -28,10 +28,11 @@ type manifest struct {
 	Manifests     []descriptor `json:"manifests,omitempty"`
 }
 
+// descriptor has its fields in Docker's order, so that an image that was once pushed keeps its digest.
 type descriptor struct {
 	MediaType string `json:"mediaType"`
-	Digest    string `json:"digest"`
 	SizeBytes int64  `json:"size"`
+	Digest    string `json:"digest"`
 }
 
 // reference is content that a manifest names.
