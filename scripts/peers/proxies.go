@@ -26,7 +26,8 @@ import (
 // proxy is a running proxy, with all its processes in one process group.
 type proxy struct {
 	name, address string
-	cmd           *exec.Cmd
+	cmd           *exec.Cmd // nil for a node that was already running
+	pid           int
 }
 
 // configured lists the other proxies. Words in capital letters are placeholders. Responses are not buffered, and
@@ -37,12 +38,13 @@ var configured = []struct {
 }{
 	{"HAProxy", "haproxy.cfg", `global
  nbthread 2
- maxconn 5000
+ maxconn 9000
 defaults
  mode http
  timeout connect 3s
  timeout client 60s
  timeout server 60s
+ timeout tunnel 1h
  option forwardfor
 frontend f
  bind ADDRESS ssl crt KEY alpn h2,http/1.1
@@ -83,11 +85,18 @@ https://ADDRESS, https://localhost:PORT {
 }
 
 // startAll starts HAProxy, the others and this repository's router.
-func startAll(dir string, to [2]string) (all []*proxy, err error) {
+func startAll(o options) (all []*proxy, err error) {
+	dir, to, others := o.dir, [2]string{o.replica, o.replica}, configured
+	if o.node == "" {
+		to = replicas()
+	}
+	if o.pair {
+		others = others[:1]
+	}
 	if err := certificate(dir); err != nil {
 		return nil, err
 	}
-	for _, c := range configured {
+	for _, c := range others {
 		p := &proxy{name: c.name, address: freeAddress()}
 		file := filepath.Join(dir, c.file)
 		_, port, _ := net.SplitHostPort(p.address)
@@ -101,6 +110,9 @@ func startAll(dir string, to [2]string) (all []*proxy, err error) {
 			return all, err
 		}
 		all = append(all, p)
+	}
+	if o.node != "" {
+		return slices.Insert(all, 1, &proxy{name: "paas", address: o.node, pid: o.pid}), nil
 	}
 	p := &proxy{name: "paas", address: freeAddress()}
 	if err := p.start(os.Args[0], "-listen", p.address, "-serve", to[0]+","+to[1]); err != nil {
@@ -138,16 +150,23 @@ func certificate(dir string) error {
 	return os.WriteFile(filepath.Join(dir, "key.pem"), append(private, chain...), 0o600)
 }
 
-// replicas starts two servers that respond with 1 KB, or with 1 MB under /large. /static is cacheable.
+// replicas starts two servers that respond with 1 KB, or with 1 MB under /large. /static is cacheable. /slow and
+// /ws are like those of the probe sample.
 func replicas() (addresses [2]string) {
 	small, large := bytes.Repeat([]byte("x"), 1<<10), bytes.Repeat([]byte("x"), 1<<20)
 	for i := range addresses {
 		addresses[i] = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			body := small
-			if r.URL.Path == "/large" {
+			switch r.URL.Path {
+			case "/ws":
+				serveWebSocket(w)
+				return
+			case "/slow":
+				d, _ := time.ParseDuration(r.FormValue("for"))
+				<-time.After(d)
+			case "/large":
 				body = large
-			}
-			if r.URL.Path == "/static" {
+			case "/static":
 				w.Header().Set("Cache-Control", "public, max-age=3600")
 			}
 			w.Header().Set("Content-Length", strconv.Itoa(len(body)))
@@ -173,6 +192,7 @@ func (p *proxy) start(command ...string) error {
 	if err := p.cmd.Start(); err != nil {
 		return fmt.Errorf("%s: %w (scripts/host peers installs what is missing)", p.name, err)
 	}
+	p.pid = p.cmd.Process.Pid
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for range 500 {
@@ -186,6 +206,9 @@ func (p *proxy) start(command ...string) error {
 }
 
 func (p *proxy) stop() {
+	if p.cmd == nil {
+		return
+	}
 	_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL)
 	_ = p.cmd.Wait()
 }
@@ -199,7 +222,7 @@ func (p *proxy) each(f func([]string)) {
 		if err != nil || !ok {
 			continue // it has ended
 		}
-		if fields := strings.Fields(rest); fields[2] == strconv.Itoa(p.cmd.Process.Pid) {
+		if fields := strings.Fields(rest); fields[2] == strconv.Itoa(p.pid) {
 			f(fields)
 		}
 	}

@@ -13,6 +13,9 @@ import (
 	"paas/router"
 )
 
+// hostBytes is the memory of the host for which the router is configured.
+const hostBytes = 8 << 30
+
 // route serves as this repository's router, with its limits, counters and request log.
 func route(listen, to string) error {
 	ca, err := identity.NewAuthority("peers", time.Now())
@@ -25,7 +28,7 @@ func route(listen, to string) error {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	r, err := router.New(router.Config{HTTP: "127.0.0.1:0", HTTPS: listen, Node: "peers", Zone: "a", Dir: dir,
-		Certificates: &files{ca: ca, all: map[string][]byte{}}})
+		Limits: router.LimitsFor(hostBytes, 1<<20), Certificates: &files{ca: ca, all: map[string][]byte{}}})
 	if err != nil {
 		return err
 	}
@@ -34,9 +37,11 @@ func route(listen, to string) error {
 		rt.Upstreams = append(rt.Upstreams,
 			cluster.Upstream{Allocation: cluster.AllocationID(address), Node: "peers", Zone: "a", Address: address, Edition: 1})
 	}
-	r.SetTable(&cluster.RouteTable{Index: 1, Routes: []cluster.Route{rt}})
+	app, other := rt, rt
+	app.Host, other.Host, other.App = appHost, otherHost, "other"
+	r.SetTable(&cluster.RouteTable{Index: 1, Routes: []cluster.Route{app, rt, other}})
 	go func() {
-		for range time.Tick(time.Second) { // as the agent does
+		for range time.Tick(250 * time.Millisecond) { // as the agent does
 			r.Requests()
 		}
 	}()
