@@ -30,13 +30,15 @@ type http1Conn struct {
 	phase    phase         // guarded by mu
 	lastCall time.Duration // during shutdown, the deadline for another request; guarded by mu
 
-	first [512]byte // read buffer while idle, when no pooled buffer is held
-	buf   []byte    // pooled; held only while it has data
-	i, n  int       // the unread bytes of buf
-	raw   []byte    // the head of the request
+	first *[512]byte // read buffer while idle, when no pooled buffer is held
+	buf   []byte     // pooled; held only while it has data
+	i, n  int        // the unread bytes of buf
+	raw   []byte     // the head of the request
 	head  wire.Head
 	ex    exchange
 	host  hostInfo
+
+	tunnel *tunnel // nil before an upgrade
 
 	uploading sync.WaitGroup
 	unread    atomic.Bool // part of the request body is still to come
@@ -88,19 +90,28 @@ func (r *Router) serveSecure(c net.Conn, sni string) {
 // servePlain serves a connection to the plain port.
 func (r *Router) servePlain(c net.Conn) { r.serveHTTP1(&http1Conn{r: r, conn: c}) }
 
-// serveHTTP1 serves requests sequentially, and then closes the connection.
+// serveHTTP1 serves requests sequentially, and then closes the connection or leaves it to its tunnel.
 func (r *Router) serveHTTP1(s *http1Conn) {
 	c := s.conn
 	s.peer, s.fd = r.peerOf(c), int32(socket.FD(c))
-	s.progress.limits = &r.limits
+	s.progress.limits, s.first = &r.limits, new([512]byte)
 	s.limit(r.limits.Header)
 	s.lastCall = r.clock.Now() + firstRequestTime
 	r.clock.Add(s)
-	s.serveAll()
-	r.lend.Put(s.buf)
-	_ = c.SetDeadline(time.Now().Add(time.Second)) // for the TLS close_notify
-	r.clock.Remove(s)
-	_ = c.Close()
+	if s.serveAll(); s.tunnel != nil {
+		s.tunnel.start()
+		return
+	}
+	s.close()
+}
+
+func (s *http1Conn) close() {
+	s.r.lend.Put(s.buf)
+	_ = s.conn.SetDeadline(time.Now().Add(time.Second)) // for the TLS close_notify
+	s.r.active.Add(1)                                   // Run waits for a tunnel only while the sweeper has it
+	defer s.r.active.Done()
+	s.r.clock.Remove(s)
+	_ = s.conn.Close()
 }
 
 func (s *http1Conn) serveAll() {

@@ -22,7 +22,11 @@ func (s *http1Conn) exchange() (more bool) {
 	r, ex := s.r, &s.ex
 	r.counters.requests.Add(1)
 	s.begin()
-	defer s.finish()
+	defer func() {
+		if s.tunnel == nil {
+			s.finish()
+		}
+	}()
 	if h := s.local(); h != nil {
 		w, ok := s.runHandler(h)
 		if !ok {

@@ -1,7 +1,6 @@
 package router
 
 import (
-	"bytes"
 	"math"
 	"net/http"
 
@@ -14,7 +13,7 @@ func (s *http1Conn) relay(a reply) bool {
 	for {
 		h := a.Head()
 		if h.Status == http.StatusSwitchingProtocols {
-			return s.tunnel(a)
+			return s.upgrade(a)
 		}
 		if h.Status >= 200 {
 			break
@@ -170,33 +169,4 @@ func (s *http1Conn) broken(a reply) bool {
 	s.end(a, false)
 	f, ok := s.r.explain(&s.ex, errCutShort, s.progress.endCause())
 	return ok && s.refuse(f)
-}
-
-// tunnel copies bytes both ways after a protocol upgrade, until either side closes.
-func (s *http1Conn) tunnel(a reply) bool {
-	c, ok := a.(*upstream.Conn)
-	h := a.Head()
-	if !ok || s.unread.Load() || !s.head.Upgrades || !h.Upgrades || !bytes.EqualFold(h.Get("upgrade"), s.head.Get("upgrade")) {
-		return s.broken(a)
-	}
-	s.uploading.Wait()
-	s.resume()
-	s.ex.status = h.Status
-	out := append(append([]byte("HTTP/1.1 "), h.Line...), "\r\n"...)
-	out = append(appendUpgrade(h.AppendResponse(out), h), "\r\n"...)
-	out = append(out, c.TakeBuffered()...)
-	_, err := s.write(out)
-	if s.enter(phaseUpgraded); err != nil || s.r.clock.Draining() {
-		return s.end(a, false)
-	}
-	s.progress.stop() // upgraded connections have no idle timeout
-	s.uploading.Go(func() {
-		if _, err := c.NetConn().Write(s.buf[s.i:s.n]); err == nil {
-			s.r.join(c.NetConn(), s.conn)
-		}
-		s.i = s.n
-	})
-	s.r.join(s.conn, c.NetConn())
-	s.uploading.Wait()
-	return s.end(a, false)
 }

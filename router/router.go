@@ -88,6 +88,7 @@ type Router struct {
 	active        sync.WaitGroup // connections of clients
 	replicas      *upstream.Set
 	clock         *socket.Sweeper
+	poller        socket.Poller
 	lend          wire.BufferPool
 	compressors   compressors
 	passwords     *identity.Passwords

@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"crypto/rand"
 	"encoding/base64"
+	"errors"
+	"io"
 	"net"
 	"net/http"
 
+	"paas/router/socket"
 	"paas/router/upstream"
 	"paas/router/wire"
 )
@@ -48,7 +51,7 @@ func (st *stream) tunnel(c *upstream.Conn) bool {
 		defer close(uploaded)
 		st.upload(&upgradedBody{c.NetConn()})
 	}()
-	left := c.TakeBuffered()
+	left := c.Detach()
 	send := func(p []byte) error { return st.send(nil, p, false) }
 	whole := (len(left) == 0 || send(left) == nil) && s.r.pump(send, c.NetConn()) == nil && st.send(nil, nil, true) == nil
 	st.stop()
@@ -66,8 +69,8 @@ func (b *upgradedBody) end([]byte) error {
 }
 
 // pump passes data from a connection to send until it ends. A quiet connection holds only a small buffer; a large one
-// is borrowed during bursts.
-func (r *Router) pump(send func([]byte) error, from net.Conn) error {
+// is borrowed during bursts. It returns socket.ErrQuiet, or the error of send.
+func (r *Router) pump(send func([]byte) error, from io.Reader) error {
 	var first [512]byte
 	p := first[:]
 	defer func() { r.lend.Put(p) }() // Put ignores first
@@ -77,6 +80,9 @@ func (r *Router) pump(send func([]byte) error, from net.Conn) error {
 			if err := send(p[:n]); err != nil {
 				return err
 			}
+		}
+		if errors.Is(err, socket.ErrQuiet) {
+			return err
 		}
 		if err != nil {
 			return nil
@@ -91,18 +97,11 @@ func (r *Router) pump(send func([]byte) error, from net.Conn) error {
 	}
 }
 
-// join copies from one connection to another, and forwards the end of the stream.
-func (r *Router) join(to, from net.Conn) {
-	if r.pump(func(p []byte) error { _, err := to.Write(p); return err }, from) != nil {
-		_ = from.Close()
-		return
-	}
-	closeWrite(to)
-}
-
-// closeWrite half-closes c, or closes it if that is not possible.
-func closeWrite(c net.Conn) {
+// closeWrite half-closes c, or closes it and reports false if that is not possible.
+func closeWrite(c net.Conn) bool {
 	if half, ok := c.(interface{ CloseWrite() error }); !ok || half.CloseWrite() != nil {
 		_ = c.Close()
+		return false
 	}
+	return true
 }

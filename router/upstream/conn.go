@@ -143,10 +143,12 @@ func (c *Conn) Stale() bool { return c.reused && c.w == 0 }
 // EndsByClose reports whether only the end of the connection marks the end of the response body.
 func (c *Conn) EndsByClose() bool { return c.body == byClose }
 
-// TakeBuffered consumes and returns the bytes that were read beyond the response head. They are valid until Done.
-func (c *Conn) TakeBuffered() []byte {
-	p := c.buf[c.r:c.w]
-	c.r = c.w
+// Detach releases the head and the buffer after an upgrade, and returns the bytes that were read beyond the head.
+// Afterwards c is read through NetConn.
+func (c *Conn) Detach() []byte {
+	p := slices.Clone(c.buf[c.r:c.w])
+	c.pool.buffers.Put(c.buf)
+	c.buf, c.r, c.w, c.response = nil, 0, 0, wire.Head{}
 	return p
 }
 

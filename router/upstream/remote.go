@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/socket"
 )
 
 // HostError says that the host of a replica could not be reached at all: it says
@@ -115,6 +116,7 @@ func (n *remote) cut() {
 	for c := range n.conns {
 		c.lost.Store(true)
 		_ = c.SetDeadline(time.Unix(1, 0)) // long past: reads and writes end
+		socket.StopReads(c)
 	}
 }
 

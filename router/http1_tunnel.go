@@ -1,0 +1,108 @@
+package router
+
+import (
+	"bytes"
+	"errors"
+	"net"
+	"sync/atomic"
+
+	"paas/router/socket"
+	"paas/router/upstream"
+	"paas/router/wire"
+)
+
+// tunnel copies bytes both ways after a protocol upgrade. It takes over the exchange and the client's connection, and
+// ends both when both directions have ended. While it is quiet, it has no goroutine and no buffer.
+type tunnel struct {
+	client   *http1Conn
+	replica  *upstream.Conn
+	up, down direction
+	open     atomic.Int32 // directions
+}
+
+// direction is one half of a tunnel.
+type direction struct {
+	tunnel *tunnel
+	from   *socket.Reader
+	to     net.Conn
+	early  []byte // read together with the head
+}
+
+// upgrade relays a 101 response, and sets s.tunnel if the upgrade has succeeded.
+func (s *http1Conn) upgrade(a reply) bool {
+	c, ok := a.(*upstream.Conn)
+	h := a.Head()
+	if !ok || s.unread.Load() || !s.head.Upgrades || !h.Upgrades || !bytes.EqualFold(h.Get("upgrade"), s.head.Get("upgrade")) {
+		return s.broken(a)
+	}
+	s.uploading.Wait()
+	s.ex.status = h.Status
+	out := append(append([]byte("HTTP/1.1 "), h.Line...), "\r\n"...)
+	out = append(appendUpgrade(h.AppendResponse(out), h), "\r\n"...)
+	_, err := s.write(append(out, c.Detach()...))
+	if s.enter(phaseUpgraded); err != nil || s.r.clock.Draining() {
+		return s.end(a, false)
+	}
+	s.progress.stop() // upgraded connections have no idle timeout
+	s.tunnel = &tunnel{client: s, replica: c}
+	return false
+}
+
+func (t *tunnel) start() {
+	s, replica := t.client, t.replica.NetConn()
+	s.head = wire.Head{Method: bytes.Clone(s.head.Method), Target: bytes.Clone(s.head.Target)} // for the request log
+	s.resume()
+	t.up = direction{t, s.r.poller.NewReader(s.conn), replica, bytes.Clone(s.buf[s.i:s.n])}
+	t.down = direction{t, s.r.poller.NewReader(replica), s.conn, nil}
+	s.r.lend.Put(s.buf)
+	s.buf, s.raw, s.first, s.host = nil, nil, nil, hostInfo{}
+	t.open.Store(2)
+	s.progress.waitOn(t)
+	go t.up.run()
+	go t.down.run()
+}
+
+func (t *tunnel) Interrupt() {
+	t.up.from.Interrupt()
+	t.down.from.Interrupt()
+}
+
+// run copies until the source is quiet or has ended.
+func (d *direction) run() {
+	t := d.tunnel
+	quiet, intact := d.copy()
+	if quiet {
+		d.from.Park(d.run)
+		return
+	}
+	if !intact {
+		t.Interrupt()
+	}
+	d.from.Close()
+	if t.open.Add(-1) == 0 {
+		s := t.client
+		defer s.close()
+		defer s.r.recoverPanic(s.conn)
+		s.end(t.replica, false)
+		s.finish()
+	}
+}
+
+// copy forwards data and the end of the stream. intact reports whether the other direction can go on.
+func (d *direction) copy() (quiet, intact bool) {
+	s := d.tunnel.client
+	defer s.r.recoverPanic(s.conn)
+	if len(d.early) > 0 && d.write(d.early) != nil {
+		return false, false
+	}
+	d.early = nil
+	if err := s.r.pump(d.write, d.from); err != nil {
+		return errors.Is(err, socket.ErrQuiet), false
+	}
+	return false, closeWrite(d.to)
+}
+
+func (d *direction) write(p []byte) error {
+	_, err := d.to.Write(p)
+	return err
+}

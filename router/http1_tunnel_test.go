@@ -1,0 +1,94 @@
+package router
+
+import (
+	"bufio"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"runtime/pprof"
+	"strings"
+	"testing"
+	"time"
+
+	"paas/router/certs/certstest"
+	"paas/scripts/await"
+	"paas/scripts/fixture"
+)
+
+// quietTunnel returns both ends of a parked tunnel. Each end has sent bytes together with its head.
+func quietTunnel(t *testing.T, r *running, proxyHeader string) (client *tls.Conn, replica net.Conn) {
+	const upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n"
+	accepted := make(chan net.Conn, 1)
+	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		c, _, _ := http.NewResponseController(w).Hijack()
+		_, _ = io.WriteString(c, "HTTP/1.1 101 Switching Protocols\r\n"+upgrade+"welcome")
+		accepted <- c
+	})))))
+	c := fixture.Dial(t, r.HTTPSAddr().String())
+	_, _ = io.WriteString(c, proxyHeader)
+	client = tls.Client(c, r.tls("a.localhost"))
+	_ = client.SetDeadline(time.Now().Add(time.Minute))
+	_, _ = io.WriteString(client, "GET /chat HTTP/1.1\r\nHost: a.localhost\r\n"+upgrade+"hello")
+	in := bufio.NewReader(client)
+	readResponse(t, in)
+	wantBytes(t, in, "welcome")
+	replica = <-accepted
+	t.Cleanup(func() { _ = replica.Close() })
+	_ = replica.SetDeadline(time.Now().Add(time.Minute))
+	wantBytes(t, replica, "hello")
+	awaitParked(t)
+	return client, replica
+}
+
+func awaitParked(t *testing.T) {
+	t.Helper()
+	await.True(t, "the tunnel to have no goroutine", func() bool {
+		var stacks strings.Builder
+		_ = pprof.Lookup("goroutine").WriteTo(&stacks, 1)
+		return !strings.Contains(stacks.String(), "(*direction)")
+	})
+}
+
+func wantBytes(t *testing.T, from io.Reader, want string) {
+	t.Helper()
+	got := make([]byte, len(want))
+	if n, err := io.ReadFull(from, got); string(got) != want {
+		t.Fatalf("read %d bytes, %.20q, want %.20q: %v", n, got, want, err)
+	}
+}
+
+func wantEnd(t *testing.T, from io.Reader) {
+	t.Helper()
+	if rest, err := io.ReadAll(from); err != nil || len(rest) > 0 {
+		t.Fatalf("read %q, %v, want the end", rest, err)
+	}
+}
+
+func TestAQuietTunnelWakesForDataAndForEachEnd(t *testing.T) {
+	for _, proxyHeader := range []string{"", "PROXY TCP4 198.51.100.7 127.0.0.1 4711 443\r\n"} {
+		r := start(t, certstest.NewStore(t), trusting("127.0.0.1"))
+		client, replica := quietTunnel(t, r, proxyHeader)
+		large := strings.Repeat("0123456", 100_000)
+		go func() { _, _ = io.WriteString(client, large); _ = client.CloseWrite() }()
+		wantBytes(t, replica, large)
+		wantEnd(t, replica)
+		awaitParked(t)
+		go func() { _, _ = io.WriteString(replica, large); _ = replica.Close() }()
+		wantBytes(t, client, large)
+		wantEnd(t, client)
+		r.rest(t)
+		if log := fmt.Sprint(r.Requests()); strings.Count(log, "GET /chat 101") != 1 || r.longLived.Load() != 0 {
+			t.Errorf("%d connections are counted, and the log is %s", r.longLived.Load(), log)
+		}
+	}
+}
+
+func TestShutdownEndsAQuietTunnel(t *testing.T) {
+	r := start(t, certstest.NewStore(t), nil)
+	client, replica := quietTunnel(t, r, "")
+	_ = r.stop()
+	wantEnd(t, client)
+	wantEnd(t, replica)
+}
