@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// maxRequestLines limits the logged requests per app and second. Further requests are only counted.
+	// maxRequestLines limits the logged requests per app and second, and in a burst. Further requests are only counted.
+	// The allowance returns line by line, because storing the lines of a whole second at once would delay requests.
 	maxRequestLines = 1000
 	// maxWaiting limits the buffered lines.
 	maxWaiting = 30 * maxRequestLines
@@ -20,11 +21,11 @@ const (
 
 // requestLog buffers one line per request until it is taken.
 type requestLog struct {
-	mu    sync.Mutex
-	lines []logline.Entry
-	begun time.Time // start of the second to which count refers
-	count int
-	left  int // requests dropped since the last notice
+	mu      sync.Mutex
+	lines   []logline.Entry
+	spent   time.Time // up to when the allowance is used
+	noticed time.Time // of the last notice
+	left    int       // requests dropped since the last notice
 }
 
 // add logs a request. It omits the query, which may hold secrets.
@@ -32,18 +33,19 @@ func (l *requestLog) add(ex *exchange, method, path []byte) {
 	now := time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if now.Sub(l.begun) >= time.Second {
-		l.begun, l.count = now, 0
+	if oldest := now.Add(-time.Second); l.spent.Before(oldest) {
+		l.spent = oldest
 	}
-	if l.count++; l.count > maxRequestLines || len(l.lines) > maxWaiting {
+	if !l.spent.Before(now) || len(l.lines) > maxWaiting {
 		l.left++
 		return
 	}
-	if l.left > 0 {
+	l.spent = l.spent.Add(time.Second / maxRequestLines)
+	if l.left > 0 && now.Sub(l.noticed) >= time.Second {
 		text := "… " + strconv.Itoa(l.left) + " requests not logged: more than " + strconv.Itoa(maxRequestLines) + " per second"
 		l.lines = append(l.lines, logline.Entry{At: now.UnixNano(), Text: text,
 			Fields: []string{"level", "warn", "left_out", strconv.Itoa(l.left)}})
-		l.left = 0
+		l.left, l.noticed = 0, now
 	}
 	l.lines = append(l.lines, lineOf(ex, string(method), path, now))
 }
@@ -59,8 +61,9 @@ func lineOf(ex *exchange, method string, rawPath []byte, now time.Time) logline.
 	}
 	took := milliseconds(now.Sub(ex.start))
 	text := method + " " + path + " " + status + " " + took + " ms"
-	f := []string{"level", level, "method", method, "path", path, "status", status, "ms", took, "request", ex.id,
-		"host", ex.host, "protocol", ex.protocol, "bytes", strconv.FormatInt(ex.sent, 10)}
+	f := make([]string, 0, 24) // with the replica and the cache
+	f = append(f, "level", level, "method", method, "path", path, "status", status, "ms", took, "request", ex.id,
+		"host", ex.host, "protocol", ex.protocol, "bytes", strconv.FormatInt(ex.sent, 10))
 	if ex.replica != "" {
 		f = append(f, "replica", string(ex.replica), "app_ms", milliseconds(ex.answered))
 	}
