@@ -29,7 +29,7 @@ type stream struct {
 	request         request
 	verb            [8]byte // room for most methods
 	uploading       sync.WaitGroup
-	refusal         failure
+	largeHead       bool
 	validHost       bool // the host is valid
 	bare            bool // the request has no body
 
@@ -70,7 +70,7 @@ func (s *http2Conn) open(h *headerDecoder, ends, wrong bool) error {
 	code := http2.ErrCodeNo
 	switch {
 	case h.large:
-		st.refusal, h.method = failLargeHead, "GET"
+		st.largeHead, h.method = true, "GET"
 	case wrong || !h.complete() || ends && st.length > 0:
 		code = http2.ErrCodeProtocol
 	}
@@ -238,8 +238,8 @@ func (st *stream) fetch(bare bool) (a reply, refused bool) {
 
 func (st *stream) admit() (failure, bool) {
 	switch {
-	case st.refusal.status != 0:
-		return st.refusal, false
+	case st.largeHead:
+		return failLargeHead, false
 	case !st.validHost:
 		return failBadRequest, false
 	}

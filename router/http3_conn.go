@@ -128,7 +128,7 @@ func (s *http3Conn) open(h *headerDecoder) bool {
 	case s.running >= 2*maxStreams:
 		return false
 	case h.large:
-		st.refusal, h.method = failLargeHead, http.MethodGet
+		st.largeHead, h.method = true, http.MethodGet
 	case !h.complete():
 		return false
 	default:
