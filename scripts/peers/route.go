@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/router"
+	"paas/router/headroom"
 )
 
 // hostBytes is the memory of the host for which the router is configured.
@@ -45,6 +46,7 @@ func route(listen, to string) error {
 			r.Requests()
 		}
 	}()
+	go headroom.Run(context.Background(), hostBytes)
 	return r.Run(context.Background())
 }
 

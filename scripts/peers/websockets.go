@@ -9,30 +9,37 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-const webSockets = 8000
+const (
+	webSockets = 8000
+	idleTime   = 15 * time.Second
+)
 
-// compareWebSockets prints how much resident memory each proxy gains per idle WebSocket. Garbage counts too.
-func compareWebSockets(table io.Writer, proxies []*proxy, o options) error {
-	_, _ = fmt.Fprintln(table, "proxy\tmemory before\tper idle WebSocket\t÷ HAProxy\tCPU time per echo")
-	var base int
+// webSocketCost has the growth of a proxy's resident memory per WebSocket, so garbage counts too.
+type webSocketCost struct {
+	openedKB, idleKB float64       // when each has carried one message, and idleTime later
+	echo             time.Duration // CPU time for the next message and its reply
+}
+
+func compareWebSockets(table io.Writer, proxies []*proxy, _ options) error {
+	_, _ = fmt.Fprintln(table, "proxy\tper new WebSocket\t÷ HAProxy\tper idle WebSocket\t÷ HAProxy\tCPU time per echo")
+	var base webSocketCost
 	for i, p := range proxies {
-		before := p.memory()
-		after, echo, err := holdWebSockets(p, o.seconds)
+		c, err := holdWebSockets(p)
 		if err != nil {
 			return fmt.Errorf("%s: %w", p.name, err)
 		}
 		if i == 0 {
-			base = after - before
+			base = c
 		}
-		_, _ = fmt.Fprintf(table, "%s\t%d MB\t%.1f KB\t%.2f\t%v\n", p.name, before>>20,
-			float64(after-before)/webSockets/1024, float64(after-before)/float64(base), echo)
+		_, _ = fmt.Fprintf(table, "%s\t%.1f KB\t%.2f\t%.1f KB\t%.2f\t%v\n", p.name,
+			c.openedKB, c.openedKB/base.openedKB, c.idleKB, c.idleKB/base.idleKB, c.echo)
 	}
 	return nil
 }
 
-// holdWebSockets returns p's memory after each WebSocket has carried a message and all were idle for d, and its CPU time
-// for the next echo.
-func holdWebSockets(p *proxy, d time.Duration) (memoryBytes int, echo time.Duration, err error) {
+func holdWebSockets(p *proxy) (cost webSocketCost, err error) {
+	empty := p.memory()
+	growth := func() float64 { return float64(p.memory()-empty) / webSockets / 1024 }
 	clients := make([]*client, webSockets)
 	defer closeAll(clients)
 	var g errgroup.Group
@@ -46,15 +53,18 @@ func holdWebSockets(p *proxy, d time.Duration) (memoryBytes int, echo time.Durat
 		})
 	}
 	if err := g.Wait(); err != nil {
-		return 0, 0, err
+		return cost, err
 	}
-	<-time.After(d)
-	memoryBytes, before := p.memory(), p.cpu()
+	cost.openedKB = growth()
+	<-time.After(idleTime)
+	cost.idleKB = growth()
+	before := p.cpu()
 	for _, c := range clients {
 		g.Go(c.echo)
 	}
 	err = g.Wait()
-	return memoryBytes, (p.cpu() - before) / webSockets, err
+	cost.echo = (p.cpu() - before) / webSockets
+	return cost, err
 }
 
 func (c *client) upgrade() error {
