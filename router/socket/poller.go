@@ -4,6 +4,7 @@ import (
 	"net"
 	"os"
 	"sync"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -37,6 +38,7 @@ func (p *Poller) NewReader(c net.Conn) *Reader {
 	}
 	r.poller, r.raw, r.key, r.epoll, r.operation = p, raw, p.last, p.fd, unix.EPOLL_CTL_ADD
 	p.readers[r.key] = r
+	r.setDeadline(PastDeadline())
 	return r
 }
 
@@ -64,7 +66,8 @@ func (p *Poller) open() error {
 func (p *Poller) dispatch(fd uintptr) bool {
 	var events [64]unix.EpollEvent
 	for {
-		n, err := unix.EpollWait(int(fd), events[:], 0)
+		got, _, err := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, fd, uintptr(unsafe.Pointer(&events)), uintptr(len(events)), 0, 0, 0)
+		n := int(got) // -1 after an error
 		for _, e := range events[:max(n, 0)] {
 			p.mu.Lock()
 			r := p.readers[e.Fd]

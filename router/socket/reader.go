@@ -14,12 +14,8 @@ import (
 // ErrQuiet means that a Reader has no data for now. Call Park.
 var ErrQuiet = errors.New("the connection is quiet")
 
-const (
-	// quietAfter is how long a Reader waits for more data after a single message.
-	quietAfter = time.Millisecond
-	// busyGap is the longest pause between messages at which a goroutine is worth keeping.
-	busyGap = 100 * time.Millisecond
-)
+// busyGap is the longest pause between messages at which a goroutine is worth keeping.
+const busyGap = 100 * time.Millisecond
 
 // Reader reads from a connection that is quiet most of the time. It detects that by a timeout, which also proves that
 // no layer above the socket, such as TLS, has data left. Only Interrupt may be called concurrently.
@@ -45,12 +41,14 @@ func (r *Reader) Read(p []byte) (int, error) {
 		return r.conn.Read(p)
 	}
 	if r.deadline.IsZero() {
-		r.setDeadline(time.Now().Add(quietAfter))
+		r.setDeadline(time.Now().Add(2 * busyGap))
 	}
 	n, err := r.conn.Read(p)
-	if n > 0 {
+	if n > 0 && n < len(p) { // probably the end of a message
 		now := time.Now()
-		if now.Sub(r.lastData) < busyGap && r.deadline.Sub(now) < busyGap {
+		if now.Sub(r.lastData) >= busyGap {
+			r.setDeadline(PastDeadline()) // the next read makes no system call
+		} else if r.deadline.Sub(now) < busyGap {
 			r.setDeadline(now.Add(2 * busyGap))
 		}
 		r.lastData = now
