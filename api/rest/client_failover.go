@@ -77,8 +77,15 @@ func closeLateConns(results <-chan dialResult, n int) {
 // serverOrder tracks the server that a client tries before its configured one.
 type serverOrder struct {
 	mu        sync.Mutex
-	preferred string // host:port; "" if there is none
-	used      string // host:port that was connected to last
+	preferred string   // host:port; "" if there is none
+	used      string   // host:port that was connected to last
+	learned   []string // the servers in the latest response, which the first command of a context does not know yet
+}
+
+func (w *serverOrder) learn(servers []string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.learned = slices.Clone(servers)
 }
 
 func (w *serverOrder) setLastUsed(address string) {
@@ -107,7 +114,12 @@ func (w *serverOrder) ordered(base string, others []string) []string {
 	if w.preferred != "" && w.preferred != base {
 		all = []string{w.preferred, base}
 	}
-	return append(all, slices.DeleteFunc(slices.Clone(others), func(o string) bool { return slices.Contains(all, o) })...)
+	for _, other := range slices.Concat(others, w.learned) {
+		if !slices.Contains(all, other) {
+			all = append(all, other)
+		}
+	}
+	return all
 }
 
 // dialer connects to the server that the client was made for, or to another one.
@@ -117,13 +129,14 @@ func (cfg ClientConfig) dialer(base string, w *serverOrder) func(ctx context.Con
 		if cfg.Dial != nil {
 			return cfg.Dial(ctx)
 		}
-		if address != base || len(cfg.Others) == 0 {
+		addresses := w.ordered(base, cfg.Others)
+		if address != base || len(addresses) == 1 {
 			w.setLastUsed(base)
 			return d.DialContext(ctx, network, address) // of a proxy, or there is no other
 		}
 		conn, at, err := dialAny(ctx, func(ctx context.Context, address string) (net.Conn, error) {
 			return d.DialContext(ctx, network, address)
-		}, w.ordered(base, cfg.Others))
+		}, addresses)
 		if err == nil {
 			w.setLastUsed(at)
 		}
@@ -145,6 +158,7 @@ func (c *Client) recordServers(h http.Header) {
 		}
 		servers = append(servers, net.JoinHostPort(host, port))
 	}
+	c.order.learn(servers)
 	c.config.Learned(servers, c.order.last())
 }
 
