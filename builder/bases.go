@@ -51,7 +51,7 @@ func (j *job) ofAnother(facts detect.ImageFacts) bool {
 // vetDockerfile refuses a Dockerfile that would make the engine reach where the
 // build's own steps cannot, and returns what it uses.
 func (j *job) vetDockerfile(ctx context.Context, text []byte) (detect.DockerfileUse, error) {
-	kind, err := j.b.engine.best(ctx, j.b.config.Engine, j.b.config.Network)
+	kind, err := j.b.engine.best(ctx, j.b.config.Engine, j.network())
 	if err != nil {
 		return detect.DockerfileUse{}, err // and it now knows the engine's version
 	}
@@ -61,7 +61,7 @@ func (j *job) vetDockerfile(ctx context.Context, text []byte) (detect.Dockerfile
 	}
 	rules := detect.DockerfileRules{
 		File: j.found.Dockerfile, Target: j.settings.Manifest.Build.Target, Ours: j.b.ours,
-		Args: args, HostNetwork: j.b.config.Network == "host", Modern: j.b.engine.modern(),
+		Args: args, HostNetwork: j.network() == "host", Modern: j.b.engine.modern(),
 	}
 	use, err := rules.Check(text)
 	if err != nil {

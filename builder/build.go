@@ -125,6 +125,8 @@ func (j *job) step(format string, args ...any) {
 	j.out.line("-----> " + text)
 }
 
+func (j *job) network() string { return cmp.Or(j.req.Network, j.b.config.Network) }
+
 func (j *job) warn(text string) {
 	if j.req.Warn != nil {
 		j.req.Warn(j.masker.Replace(text))
@@ -271,7 +273,7 @@ func (j *job) ownSpec(ctx context.Context, root *os.Root) (spec buildSpec, err e
 // keeps it out of the context. The classic builder needs it there, with .dockerignore, and
 // takes both out by itself.
 func (j *job) contextOf(ctx context.Context, root *os.Root, text []byte) (t *source.Context, apart []byte, err error) {
-	kind, err := j.b.engine.best(ctx, j.b.config.Engine, j.b.config.Network)
+	kind, err := j.b.engine.best(ctx, j.b.config.Engine, j.network())
 	if err != nil {
 		return nil, nil, err
 	}
@@ -340,7 +342,7 @@ func (j *job) untag(ctx context.Context, ref string) {
 // build runs one build in the engine and takes its time.
 func (j *job) build(ctx context.Context, began time.Time, s buildSpec) (string, error) {
 	var sent atomic.Int64
-	s.limits, s.network, s.covered = j.b.config.Limits, j.b.config.Network, j.b.config.Cluster.Network()
+	s.limits, s.network, s.covered = j.b.config.Limits, j.network(), j.b.config.Cluster.Network()
 	s.config = j.config()
 	s.sent = func() { sent.Store(int64(time.Since(began))) }
 	kind, err := j.b.engine.best(ctx, j.b.config.Engine, s.network)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -59,13 +60,14 @@ const (
 	EngineClassic  Engine = "classic"
 )
 
-// Request is one build. Exactly one of Dir, Image and Archive is set.
+// Request is one build. Exactly one of Dir, Image and Archive is set. Package worker sends it to other nodes, without
+// the fields that are tagged "-".
 type Request struct {
 	App cluster.AppName
 	// Key names the app's images and caches, which are closed to builds of other apps. It is the app's
 	// Identity, which a later app of the same name does not have; "" means App.
 	Key cluster.AppKey
-	Dir string // unpacked source tree
+	Dir string `cbor:"-"` // unpacked source tree
 	// Folder of the tree that the app lies in; "" is what the tree's paas.toml says, else
 	// its root. The build sees nothing outside of it.
 	Folder string
@@ -73,7 +75,7 @@ type Request struct {
 	Settings cluster.BuildSettings
 	// Image is a prebuilt image that the engine has or can pull.
 	Image   string
-	Archive *Archive
+	Archive *Archive `cbor:"-"`
 	// Keys are the config variables that the app has already. A required one of
 	// app.json that is neither there nor has a default fails the build; a nil map
 	// means unknown and fails nothing.
@@ -87,14 +89,16 @@ type Request struct {
 	Logins []Login
 	// ExchangeLogin returns the credentials that a registry gets for one of Logins, such as a token for an access key. An
 	// error of KindUnavailable counts as an unreachable registry. Nil sends logins as they are.
-	ExchangeLogin func(context.Context, Login) (Login, error)
+	ExchangeLogin func(context.Context, Login) (Login, error) `cbor:"-"`
 	// CheckRegistry returns an error if the build may not contact the registry of a repository, which is like
 	// "registry.example.com:5000/team/shop". Nil allows all.
-	CheckRegistry func(ctx context.Context, repository string) error
+	CheckRegistry func(ctx context.Context, repository string) error `cbor:"-"`
 	// Archs are the architectures for which a prebuilt image is wanted; nil means the engine's.
 	Archs []string
 	// AcceptStale uses the engine's copy of a prebuilt image even after a rate limit or a rejected login.
 	AcceptStale bool
+	// Network replaces Config.Network unless it is "".
+	Network string
 	// LinkHosts are the host names of the app's links, to explain a build that fails to reach one.
 	LinkHosts []string
 	// Renew asks registries for base images that were not asked for since then,
@@ -109,12 +113,12 @@ type Request struct {
 	Test *TestRequest
 	// Log takes the build's output, whole lines. Nil discards it. It is written to by
 	// one goroutine at a time, but while another calls Step or Warn.
-	Log io.Writer
+	Log io.Writer `cbor:"-"`
 	// Step takes headlines such as "Go app detected (go.mod)"; nil writes them to
 	// Log as "-----> Go app detected (go.mod)".
-	Step func(text string)
+	Step func(text string) `cbor:"-"`
 	// Warn takes what a person should know; nil writes it to Log as " !     …".
-	Warn func(text string)
+	Warn func(text string) `cbor:"-"`
 }
 
 // Result is what a build made.
@@ -124,7 +128,7 @@ type Result struct {
 	Reason    string // why this method
 	Processes map[cluster.ProcessType]cluster.Process
 	Rollout   cluster.Rollout
-	// Variants are a prebuilt image for further architectures of Request.Archs.
+	// Variants are the image for further architectures of Request.Archs.
 	Variants []cluster.Image
 	// Declared holds the process settings that the source has, which take precedence over manual ones.
 	Declared map[cluster.ProcessType]cluster.ManualSettings
@@ -234,6 +238,12 @@ func (b *Builder) Read(ctx context.Context, image cluster.Image, take func(regis
 
 // Put adds a piece of an image to the registry of a Builder that is not running. dir is its Config.Dir.
 func Put(dir string, p registry.Piece) error { return registry.Put(registryDir(dir), p) }
+
+// Exists reports whether a Builder has been opened in dir.
+func Exists(dir string) bool {
+	_, err := os.Stat(registryDir(dir))
+	return err == nil
+}
 
 func registryDir(dir string) string { return filepath.Join(dir, "registry") }
 

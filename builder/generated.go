@@ -33,7 +33,7 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 	if ended := r.Release.Ended(time.Now()); ended != "" {
 		j.warn(ended)
 	}
-	kind, err := j.b.engine.best(ctx, j.b.config.Engine, j.b.config.Network)
+	kind, err := j.b.engine.best(ctx, j.b.config.Engine, j.network())
 	if err != nil {
 		return nil, err
 	}

@@ -75,6 +75,15 @@ func (s Settings) types(img ImageFacts) []cluster.ProcessType {
 	return slices.Sorted(maps.Keys(types))
 }
 
+// Constraints returns the constraints of each process type that the app may have, which is known before its image is.
+func (s Settings) Constraints() map[cluster.ProcessType][]cluster.Constraint {
+	all := map[cluster.ProcessType][]cluster.Constraint{}
+	for _, t := range s.types(ImageFacts{Command: []string{"unknown"}}) {
+		all[t] = s.Manifest.Processes[t].Constraints
+	}
+	return all
+}
+
 func (s Settings) process(t cluster.ProcessType, method Method, img ImageFacts) (cluster.Process, error) {
 	set := s.Manifest.Processes[t]
 	p := set.Process

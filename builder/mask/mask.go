@@ -51,6 +51,32 @@ func (m *Masker) add(value string, minLength int) {
 	}
 }
 
+// MarshalBinary returns the secrets in plain text, for a Masker on another node.
+func (m *Masker) MarshalBinary() ([]byte, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	var text []byte
+	for secret := range m.secrets {
+		text = append(strconv.AppendQuote(text, secret), '\n')
+	}
+	return text, nil
+}
+
+// UnmarshalBinary replaces the secrets with those of MarshalBinary.
+func (m *Masker) UnmarshalBinary(text []byte) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.secrets, m.replacer = map[string]bool{}, nil
+	for line := range strings.Lines(string(text)) {
+		secret, err := strconv.Unquote(strings.TrimSpace(line))
+		if err != nil {
+			return err
+		}
+		m.secrets[secret] = true
+	}
+	return nil
+}
+
 // forms returns a value as messages and the names of steps may show it: escaped, shortened or with single spaces.
 func forms(value string) []string {
 	inner := func(quoted string) string { return quoted[1 : len(quoted)-1] }
