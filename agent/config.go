@@ -51,6 +51,8 @@ type Config struct {
 	// Apps is set if the node runs replicas, and Builds if a server on this host builds images. With neither, the agent
 	// needs no Docker and runs only the router.
 	Apps, Builds bool
+	// Worker runs builds on a node that is no server. It needs Listener, and may be nil.
+	Worker BuildWorker
 	// Share is the part of the machine's resources that may be scheduled.
 	Share Share
 	// Servers are the addresses to dial first, host:port. The roster names more.

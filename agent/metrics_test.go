@@ -84,7 +84,7 @@ func TestAgentServesMetrics(t *testing.T) {
 				t.Error(err)
 			}
 		})
-		return a.protocols(ctx, web)
+		return a.protocols(ctx, web, nil)
 	})
 	trust := identity.PinnedConfig(ca.CertificatePEM())
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trust.RootCAs,

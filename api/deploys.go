@@ -293,7 +293,7 @@ func (c *Client) DeploySource(ctx context.Context, app cluster.AppName, in Deplo
 	if in.Fresh {
 		h.Set(freshHeader, "true")
 	}
-	return c.progress(ctx, deployRouteFor(in.DryRun).At(string(app)).WithUpload(gzipType, in.Archive).WithHeader(h), report)
+	return c.deploy(ctx, deployRouteFor(in.DryRun).At(string(app)).WithUpload(gzipType, in.Archive).WithHeader(h), report)
 }
 
 func (c *Client) DeployImage(ctx context.Context, app cluster.AppName, in DeployImage, report func(Progress)) (*DeployResult, error) {

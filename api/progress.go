@@ -93,6 +93,8 @@ type Progress struct {
 	Log      []string         `json:"log,omitempty"` // last lines of the replica that failed
 	Took     time.Duration    `json:"took_ns,omitempty"`
 	Phase    map[string]int64 `json:"phase_ms,omitempty"` // on done: milliseconds by phase
+	// Resumable names a build that has started, and that the next leader continues if this one fails.
+	Resumable *DeployResult `json:"resumable,omitempty"`
 }
 
 // InstanceNews is one replica's change.

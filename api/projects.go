@@ -163,7 +163,7 @@ func (c *Client) ApplyService(ctx context.Context, app cluster.AppName, in Apply
 	defer r.Close() // ends the writer if the server does not read the source
 	form := multipart.NewWriter(w)
 	go func() { w.CloseWithError(writeApply(form, in)) }()
-	return c.progress(ctx, applyServiceRoute.At(string(app)).WithUpload(form.FormDataContentType(), r), report)
+	return c.repeatable(ctx, applyServiceRoute.At(string(app)).WithUpload(form.FormDataContentType(), r), report)
 }
 
 func writeApply(form *multipart.Writer, in ApplyService) error {

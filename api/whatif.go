@@ -47,7 +47,7 @@ type ProcessForecast struct {
 	Type    cluster.ProcessType `json:"type"`
 	Wanted  int                 `json:"wanted"`
 	Running int                 `json:"running"`
-	Missing []int               `json:"missing,omitempty" doc:"The slots without a replica: 3 means web.3. If several nodes fail, their order may change the slots"`
+	Missing []int               `json:"missing,omitempty" doc:"The slots without a replica: 3 means web.3"`
 	Reason  string              `json:"reason,omitempty" doc:"Why they have none"`
 }
 

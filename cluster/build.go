@@ -20,4 +20,32 @@ type Build struct {
 	Node       NodeID     `json:"node"`              // where its log lies
 	// Bases are the images that it began with, in the order of the Dockerfile. A static site has none.
 	Bases []Base `json:"bases,omitempty"`
+	// Builders has a node for each architecture. It is empty in a cluster of one node, and for a prebuilt image.
+	Builders []Builder `json:"builders,omitempty"`
+
+	// Resumable is set while the next leader would continue the build, and Resumes counts the leaders that have.
+	Resumable bool `json:"resumable,omitempty"`
+	Resumes   int  `json:"resumes,omitempty"`
+	// Request is set if that leader also makes the release. The build then stays resumable until it has one, and
+	// Deployment tells its client which rollout to follow.
+	Request    *BuildRequest `json:"-" cbor:"request,omitempty"`
+	Deployment DeploymentID  `json:"deployment,omitempty"`
+}
+
+// Settled reports whether b has ended, and no leader will run it again.
+func (b *Build) Settled() bool { return b.State.Ended() && !b.Resumable }
+
+// Builder is the node on which a build runs for one architecture.
+type Builder struct {
+	Arch string `json:"arch,omitempty"`
+	Node NodeID `json:"node"`
+	// Name is the node's name at the time. Build nodes are often removed before their builds are.
+	Name string `json:"name"`
+}
+
+// BuildRequest is what a leader needs to repeat a deployment without its client.
+type BuildRequest struct {
+	// Source names the archive of the source tree, which a majority of the servers has.
+	Source string `json:"source"`
+	Data   Secret `json:"data"`
 }

@@ -25,7 +25,7 @@ type Release struct {
 	Pushed bool `json:"pushed,omitempty"`
 	// Prebuilt is the reference of the image that was deployed as it is; "" if source was built.
 	Prebuilt string `json:"prebuilt,omitempty"`
-	// Variants are the same prebuilt image for other architectures than that of Image.
+	// Variants are the same image for other architectures than that of Image.
 	Variants []Image `json:"variants,omitempty"`
 	// CommitInfo describes Commit; nil if it is unknown.
 	CommitInfo *CommitInfo `json:"commit_info,omitempty"`

@@ -18,7 +18,7 @@ func Index() (all []Group) {
 	for _, g := range []struct{ title, pages string }{
 		{"Get started", "tutorial concepts install dashboard production"},
 		{"Move in", "moving from-heroku from-coolify from-dokploy from-dokku from-caprover from-kamal from-compose"},
-		{"Deploy", "deploying rehearsals builds static-sites environment-variables processes scaling apps"},
+		{"Deploy", "deploying rehearsals builds build-nodes static-sites environment-variables processes scaling apps"},
 		{"Automate", "projects compose sources github-app pipelines review-apps jobs ci terraform agents"},
 		{"Networking", "domains-and-tls router cache private-networking"},
 		{"Data", "databases volumes backups"},

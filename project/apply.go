@@ -17,6 +17,9 @@ import (
 // maxParallel limits the services that are released at the same time.
 const maxParallel = 4
 
+// maxRepeats limits the leader changes during the build of one service.
+const maxRepeats = 4
+
 // ServiceError is the failure of one service.
 type ServiceError struct {
 	Service string
@@ -115,7 +118,11 @@ func (a *applier) releaseAll(ctx context.Context) error {
 			if failed.Err() != nil {
 				return
 			}
-			if err := a.release(ctx, s); err != nil {
+			err := a.release(ctx, s)
+			for i := 0; i < maxRepeats && cluster.HasCode(err, api.CodeBuildContinues) && ctx.Err() == nil; i++ {
+				err = a.release(ctx, s)
+			}
+			if err != nil {
 				fail(err)
 			}
 		})

@@ -46,8 +46,10 @@ func (s *Server) compose(c Config, began time.Time) error {
 	testApp := func(ctx context.Context, parent *cluster.App, build cluster.BuildID, services []string) (*cluster.App, error) {
 		return temporary.TestApp(ctx, parent, build, services)
 	}
+	pool, sources := s.composeBuilds(c)
 	deployer := deploy.New(p, deploy.Config{TestApp: testApp, Images: s.images, Fleet: s.fleet, Peers: s.peers, Node: sessions.Node,
-		LogDir: s.layout.builds(), TempDir: s.layout.tmp(), LogWriter: s.observer.LogWriter, Rehearse: s.rehearse})
+		LogDir: s.layout.builds(), TempDir: s.layout.tmp(), LogWriter: s.observer.LogWriter, Rehearse: s.rehearse,
+		Pool: pool, Sources: sources})
 	s.git, err = githost.New(p, githost.Config{Deployer: deployer, Peers: s.peers, ApplyPush: s.applyPush,
 		Dir: s.layout.git(), HookDir: s.layout.hooks(), TempDir: s.layout.tmp(), Socket: s.layout.socket(), Listen: c.listen})
 	if err != nil {
@@ -77,13 +79,12 @@ func (s *Server) compose(c Config, began time.Time) error {
 		domains.Part(),
 		checklist.New(p, checklist.Config{Uncertified: domains.Uncertified}).Part(),
 		redundancy.New(p, redundancy.Config{Backups: s.data.Backups()}).Part(),
-		s.git.Part(),
-		deployer.Part(),
+		s.git.Part(), pool.Part(), sources.Part(), deployer.Part(),
 		s.composeRehearsals(deployer, sessions),
-		code.Part(pipeline.Config{Databases: s.data, Apps: apps.Decider{Plane: p}, Checkout: checkout}),
+		code.Part(pipeline.Config{Databases: s.data, Apps: apps.Decider{Plane: p}, Checkout: checkout, Actor: auth.ActorOf}),
 		registries.New(p, registries.Config{Check: s.images.CheckLogin, Lookup: c.asker.Lookup}).Part(),
 		manager.Part(),
-		s.diskPart(deployer.StopBuilds, manager.Trim),
+		s.diskPart(func(full *cluster.Error) { deployer.StopBuilds(full); pool.FailLocal(full) }, manager.Trim),
 		s.observer.Part(),
 		alerts.New(p, s.observer.Metrics(), s.peers).Part(),
 		autoscale.New(p, s.fleet.Loads(), s.observer.Metrics()).Part(),

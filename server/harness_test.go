@@ -386,6 +386,7 @@ type stubImages struct {
 	mu       sync.Mutex
 	retained map[cluster.Image]bool
 	trimmed  int
+	slow     atomic.Int32 // counts the slow builds that have started
 	// real makes what keeps images; nil keeps none.
 	real     func(*stubImages, builder.Config) (deploy.Images, error)
 	building chan string // if set, told the app of each build that begins to wait
@@ -440,6 +441,10 @@ func (s *stubImages) open(c builder.Config) (deploy.Images, error) {
 	return s, nil
 }
 
+func (*stubImages) Import(_ context.Context, _ builder.Request, _ registry.Sources, image cluster.Image) (cluster.Image, error) {
+	return image, nil
+}
+
 func (s *stubImages) Hold(map[cluster.Image]bool) {}
 
 func (s *stubImages) Ensure(context.Context, cluster.Image) error { return nil }
@@ -479,6 +484,12 @@ func (s *stubImages) Build(ctx context.Context, r builder.Request) (*builder.Res
 	switch strings.TrimSpace(string(mode)) {
 	case "fail":
 		return nil, cluster.Errorf(cluster.KindBuildFailed, "build.failed", "the app was not built").Because("main.go:3: syntax error")
+	case "slow":
+		s.slow.Add(1)
+		if err := wait.Sleep(ctx, slowBuildTime); err != nil {
+			return nil, err
+		}
+		_, _ = fmt.Fprintln(r.Log, "compiled slowly")
 	case "wait":
 		if s.building != nil {
 			s.building <- string(r.App)

@@ -49,6 +49,7 @@ func (r *realImages) Build(ctx context.Context, req builder.Request) (*builder.R
 	if err != nil {
 		return nil, err
 	}
+	res.Image.Repository = "apps/" + string(req.Key)
 	r.stub.mu.Lock()
 	layer, config := []byte("layer of "+res.Image.Digest), []byte(`{"architecture":"amd64","os":"linux","rootfs":{"type":"layers"}}`)
 	manifest, err := json.Marshal(map[string]any{"schemaVersion": 2, "mediaType": "application/vnd.docker.distribution.manifest.v2+json",

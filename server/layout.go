@@ -24,6 +24,7 @@ import (
 //	git/          one bare repository per app
 //	hooks/        what git runs before it accepts a push
 //	builds/       logs of builds and release commands
+//	build-sources/  sources of running builds, for the next leader
 //	backups/      encrypted backups of services and volumes; the other servers have copies
 //	tmp/          source trees of running builds, and commits of Git sources; emptied at start
 //	telemetry/    measurements of the cluster; the other servers have copies
@@ -41,6 +42,7 @@ func (l layout) raft() string      { return filepath.Join(l.dir, "raft") }
 func (l layout) git() string       { return filepath.Join(l.dir, "git") }
 func (l layout) hooks() string     { return filepath.Join(l.dir, "hooks") }
 func (l layout) builds() string    { return filepath.Join(l.dir, "builds") }
+func (l layout) sources() string   { return filepath.Join(l.dir, "build-sources") }
 func (l layout) backups() string   { return filepath.Join(l.dir, "backups") }
 func (l layout) tmp() string       { return filepath.Join(l.dir, "tmp") }
 func (l layout) socket() string    { return filepath.Join(l.dir, "hook.sock") }
@@ -50,7 +52,7 @@ func (l layout) recovered() string { return filepath.Join(l.dir, "recovered") }
 
 // make creates the directories, for the owner only.
 func (l layout) make() error {
-	for _, dir := range []string{l.dir, l.node(), l.raft(), l.git(), l.hooks(), l.builds(), l.tmp()} {
+	for _, dir := range []string{l.dir, l.node(), l.raft(), l.git(), l.hooks(), l.builds(), l.sources(), l.tmp()} {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return fmt.Errorf("create data directory: %w", err)
 		}

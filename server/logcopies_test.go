@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
+	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -22,9 +24,7 @@ func (g group) left(at int) *host {
 	return nil
 }
 
-// TestBuildEndsWithTheLeadOfItsServer: nobody builds it any more, and its log is read
-// through whoever leads, once the server that wrote it is back.
-func TestBuildEndsWithTheLeadOfItsServer(t *testing.T) {
+func TestOnlyAResumableBuildOutlivesItsLeaderAndAllLogsDo(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		g := newGroup(t, 3)
 		for _, h := range g {
@@ -49,17 +49,16 @@ func TestBuildEndsWithTheLeadOfItsServer(t *testing.T) {
 		for b := range g[first].server.Store.State().Builds("blog") {
 			id = b.ID
 		}
-		// One that its server has no time to end.
 		silent, err := g[first].server.Store.Propose(t.Context(), command.StartBuild{By: control.Platform(), App: "blog", Node: g[first].server.Self})
 		if err != nil {
 			t.Fatal(err)
 		}
 		g[first].stop()
 		h := g.left(first)
-		g.await("the builds have ended", func() bool {
+		g.await("the next leader has taken over", func() bool {
 			b, err := h.server.Store.State().Build(silent.Build)
 			other, err2 := h.server.Store.State().Build(id)
-			return err == nil && err2 == nil && b.State == cluster.BuildFailed && b.Failure == "the server that ran the build lost leadership" && other.State.Ended()
+			return err == nil && err2 == nil && b.State == cluster.BuildFailed && b.Failure == "the server that ran the build lost leadership" && other.Resumes == 1
 		})
 		var text bytes.Buffer
 		if err := h.client.BuildLog(t.Context(), "blog", done, &text); err != nil {
@@ -67,6 +66,11 @@ func TestBuildEndsWithTheLeadOfItsServer(t *testing.T) {
 		}
 		contains(t, text.String(), "compiling blog")
 		g[first].start()
+		g.await("the build runs again", func() bool { return slices.ContainsFunc(g, func(h *host) bool { return len(h.images.building) > 0 }) })
+		passTime(time.Second)
+		if err := h.client.CancelBuild(t.Context(), "blog", id); err != nil {
+			t.Fatal(err)
+		}
 		g.await("the log of the build that was cut off", func() bool {
 			text.Reset()
 			return h.client.BuildLog(t.Context(), "blog", id, &text) == nil && text.Len() > 0

@@ -98,8 +98,7 @@ func (l *leader) serve(ctx context.Context) error {
 	return nil
 }
 
-// preside opens the doors and runs the loops. Builds that run here end with the
-// tenure: nobody could say what became of them.
+// preside accepts requests and runs the loops. At its end, this server stops following builds.
 func (l *leader) preside(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -142,8 +141,8 @@ func (l *leader) prepare(ctx context.Context) error {
 	if err := l.dismiss(ctx); err != nil {
 		return err
 	}
-	if err := l.deployer.FailInterrupted(ctx, l.began); err != nil {
-		return fmt.Errorf("mark interrupted builds as failed: %w", err)
+	if err := l.deployer.TakeOver(ctx, l.began); err != nil {
+		return fmt.Errorf("take over interrupted builds: %w", err)
 	}
 	l.fleet.Reset()
 	return nil

@@ -77,6 +77,9 @@ func modelOperations() map[string]modelOperation {
 		"rotate":                         {1, onDatabase((*model).rotate)},
 		"rename a database":              {1, onDatabase((*model).rename)},
 
+		"label a build node":    {1, (*model).labelBuildNode},
+		"deploy across leaders": {1, onApp((*model).deployAcrossLeaders)},
+
 		"rehearse":           {2, onApp((*model).rehearse)},
 		"rehearse in a task": {1, onApp((*model).rehearseInTask)},
 

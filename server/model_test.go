@@ -68,6 +68,8 @@ func TestModelScenarios(t *testing.T) {
 			{"roll back", 0, 0}, {"rotate", 1, 0}, {"link and crash", 0, 0}, {"link", 0, 0}, {"link and crash", 1, 0}, {"roll back", 1, 1}}},
 		"a rollback does not undo an unlink in a project": {steps: []modelStep{{"apply", 0, 1}, {"unlink", 2, 1}, {"roll back", 2, 1},
 			{"apply", 0, 1}}},
+		"a build continues under the next leader": {steps: []modelStep{{"label a build node", 0, 0}, {"deploy across leaders", 0, 0},
+			{"rename", 0, 0}, {"review", 0, 1}, {"label a build node", 0, 1}, {"deploy across leaders", 2, 0}, {"roll back", 0, 1}}},
 		"manual settings survive": {steps: []modelStep{{"set a job", 0, 1}, {"resize", 0, 1}, {"set a check", 0, 1},
 			{"roll back", 0, 0}, {"remove a job", 0, 0}, {"roll back", 0, 2}, {"set a variable", 0, 0}, {"promote", 0, 0},
 			{"review", 0, 1}, {"rename", 0, 0}, {"restart", 0, 0}, {"end reviews", 0, 0}, {"destroy and recreate", 0, 0}}},

@@ -18,6 +18,8 @@ import (
 	"paas/agent"
 	"paas/agent/upgrade"
 	"paas/api"
+	"paas/builder"
+	"paas/builder/worker"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/service"
@@ -290,6 +292,10 @@ func (s agentSettings) newAgent(m *agent.Membership, version string, upgrader *u
 	if err != nil {
 		return nil, err
 	}
+	builds, err := worker.NewStandalone(builder.Config{Dir: workerDir(s.dir), Cluster: m.Cluster, Logger: logger})
+	if err != nil {
+		return nil, err
+	}
 	listener, err := net.Listen("tcp", s.listen)
 	if err != nil {
 		return nil, errors.Join(CheckFree("listen", s.listen), err)
@@ -298,7 +304,7 @@ func (s agentSettings) newAgent(m *agent.Membership, version string, upgrader *u
 		Renew: m.Renew, Cluster: m.Cluster, Name: s.name, Zone: s.zone,
 		Version: version, Labels: s.labels, Address: address.String(), CallAddress: s.callAddress(), Listener: listener,
 		Apps: true, Servers: m.Servers, Router: s.router, Offer: s.offered, Share: s.share,
-		Upgrader: upgrader, Logger: logger})
+		Worker: builds, OnDiskUsage: builds.Measured, Upgrader: upgrader, Logger: logger})
 	if err != nil {
 		return nil, errors.Join(claimed(s.dir, err), listener.Close())
 	}

@@ -3,6 +3,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -176,8 +177,11 @@ func wipeEngine(ctx context.Context, in *command.Invocation, dir string, id clus
 	if err := claim.PurgeImages(ctx, agentDir(dir)); err != nil {
 		return err
 	}
-	return builder.Purge(ctx, id, registryAddress(dir))
+	return builder.Purge(ctx, id, cmp.Or(registryAddress(dir), registryAddress(workerDir(dir))))
 }
+
+// workerDir holds the builder of an agent.
+func workerDir(dir string) string { return filepath.Join(agentDir(dir), "builder") }
 
 // tellKept names the volumes that stay when everything else goes.
 func tellKept(ctx context.Context, in *command.Invocation, claim *agent.Claim) {
@@ -207,7 +211,7 @@ func engineClaim(in *command.Invocation, dir string, id cluster.ClusterID) (*age
 // directory. Nothing else is ever removed: the flag may name a directory
 // that holds more.
 var ours = []string{"cluster.cbor", "cluster.cbor.new", "seal.key", "node", "raft", "registry", "git", "hooks", "builds",
-	"backups", "tmp",
+	"backups", "tmp", "build-sources", "private-images.json", "package-retries",
 	"hook.sock", "agent", "roster.json", "joined", "join.key", "membership.json", "recovered", "up.access", "up.json",
 	"up.log", "lock", "telemetry", "site-server", "upgrade", "build-cache.json", service.ConsoleFile, restoredMark}
 

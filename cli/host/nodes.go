@@ -32,8 +32,9 @@ func NodesVerb() *command.Verb {
 			{Name: "label", Summary: "set or remove node labels: disk=ssd rack-", Args: "NODE [KEY=VALUE | KEY-]...",
 				Takes: command.Arity{Min: 2, Max: -1}, Needs: command.NeedsServer, Changes: true, Run: labelNode,
 				About: "Placement constraints of process types match on labels. Labels set here override those reported by\n" +
-					"the node's agent.",
-				Examples: []string{"paas nodes label web-3 disk=ssd", "paas nodes label web-3 rack-"}},
+					"the node's agent. builds=only reserves a node for builds, builds=on adds builds to its replicas, and\n" +
+					"builds=off excludes it from builds.",
+				Examples: []string{"paas nodes label web-3 disk=ssd", "paas nodes label h4 builds=only", "paas nodes label web-3 rack-"}},
 			{Name: "cordon", Summary: "stop placing new replicas on a node", Args: "NODE", Takes: command.One,
 				Needs: command.NeedsServer, Changes: true, Run: cordonNode, Examples: []string{"paas nodes cordon web-3"}},
 			{Name: "drain", Summary: "move all replicas to other nodes", Args: "NODE",
@@ -264,7 +265,22 @@ func labelNode(ctx context.Context, in *command.Invocation) error {
 			all = []string{"no labels"}
 		}
 		o.Done("%s has %s", n.Name, strings.Join(all, ", "))
+		explainBuildLabel(o, n, set[cluster.LabelBuilds])
 	})
+}
+
+func explainBuildLabel(o *display.Output, n *api.NodeDetail, mode string) {
+	switch {
+	case mode == "" || mode == cluster.BuildsOff:
+	case mode != cluster.BuildsOn && mode != cluster.BuildsOnly:
+		o.Warnf("builds=%s has no effect on builds; use only, on or off", mode)
+	case n.FeatureLevel < cluster.LevelBuildNodes:
+		o.Warnf("%s gets builds only after an upgrade", n.Name)
+	case n.Cordoned || n.Draining:
+		o.Warnf("%s gets builds only after: paas nodes uncordon %[1]s", n.Name)
+	case mode == cluster.BuildsOnly && len(n.Replicas) > 0:
+		o.Notef("It gets no new replicas. Those without a volume move at their next deployment or restart.\n")
+	}
 }
 
 func cordonNode(ctx context.Context, in *command.Invocation) error {

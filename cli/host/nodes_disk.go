@@ -16,7 +16,7 @@ import (
 func nodesDiskVerb() *command.Verb {
 	return &command.Verb{Name: "disk", Summary: "show disk usage, and free disk space", Args: "[NODE]", Takes: command.UpToOne,
 		Needs: command.NeedsServer, Run: showDisk,
-		About: "The default node is the leader, which runs the builds. --free deletes the build cache of paas, Docker's\n" +
+		About: "The default node is the leader. --free deletes the build cache of paas, Docker's\n" +
 			"copies of the images of earlier releases, and old build logs. It keeps all volumes and backups, and\n" +
 			"rollbacks still work. A server does this automatically when its disk is 80% full.\n" +
 			"If release images fill the disk, add --keep-releases. You cannot roll back to a deleted release.",

@@ -40,6 +40,7 @@ func TestFaultClusterLeaderKilled(t *testing.T) {
 		first, all = append(first, one), append(all, each)
 		killed.start()
 		f.allUp(30 * time.Second)
+		f.awaitTrue("the build is settled", 3*time.Minute, func() bool { return new(f.lastBuild("shop")).Settled() })
 		f.settled("shop", 3, 3*time.Minute)
 		ends[d.outcome(f, dir)]++
 		t.Logf("round %d: %s led; writes back after %v, through every server %v", round, killed.name, one.Round(time.Millisecond), each.Round(time.Millisecond))

@@ -58,7 +58,7 @@ func clusterDeploys(f *fleet) string {
 	return dir
 }
 
-// clusterAnyServer uses the followers.
+// clusterAnyServer uses the followers, and builds on an agent.
 func clusterAnyServer(f *fleet, dir string) {
 	for i, m := range f.servers() {
 		h := f.via(m)
@@ -71,7 +71,9 @@ func clusterAnyServer(f *fleet, dir string) {
 	f.write(dir, "note", "through a follower")
 	f.commit(dir, "Through a follower")
 	follower := f.followers()[0]
-	if out, code := f.pushTo(follower, dir, "shop"); code != 0 {
+	f.must(dir, "nodes", "label", "h4", "builds=on")
+	defer f.must(dir, "nodes", "label", "h4", "builds-")
+	if out, code := f.pushTo(follower, dir, "shop"); code != 0 || !strings.Contains(out, "Building on node h4") || strings.Contains(out, "starts again") {
 		f.t.Errorf("push to %s: exit %d\n%s", follower.name, code, out)
 	}
 	f.settled("shop", 3, 30*time.Second)

@@ -62,3 +62,13 @@ func DuringTerm(ctx, term context.Context) (context.Context, context.CancelFunc)
 		cancel(nil)
 	}
 }
+
+type repeatedKey struct{}
+
+// Repeated marks ctx as that of work which the next leader starts again, so that its parts need not be resumed singly.
+func Repeated(ctx context.Context) context.Context {
+	return context.WithValue(ctx, repeatedKey{}, true)
+}
+
+// IsRepeated reports whether ctx comes from Repeated.
+func IsRepeated(ctx context.Context) bool { return ctx.Value(repeatedKey{}) != nil }

@@ -14,6 +14,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/logline"
 	"paas/identity"
+	"paas/server/buildpool"
 	"paas/server/control"
 	"paas/server/diagnosis"
 	"paas/server/registries"
@@ -27,11 +28,24 @@ var HashRE = cluster.Pattern(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
 // errBuildCancelled ends a build that a user has cancelled.
 var errBuildCancelled = cluster.Errorf(cluster.KindBuildFailed, "build.cancelled", "the build was cancelled")
 
-// Build builds or pulls an image, and runs its tests. It adds the app, its registry logins, its architectures and the
-// output to req. It always records the end of a build whose start it has recorded.
-func (s *Session) Build(ctx context.Context, req builder.Request, tests Tests) (_ *builder.Result, err error) {
-	d, r, app := s.d, s.Report, s.App
-	req.App, req.Key, req.Archs = app.Name, cluster.AppKey(app.Identity()), releaseplan.Architectures(d.Store.State(), app)
+// Build pulls or stores a prebuilt image on this server, and runs its tests. It adds the app, its registry logins, its
+// architectures and the output to req. It always records the end of a build whose start it has recorded.
+func (s *Session) Build(ctx context.Context, req builder.Request, tests Tests) (*builder.Result, error) {
+	req.Archs = releaseplan.Architectures(s.d.Store.State(), s.App)
+	return s.build(ctx, buildpool.Job{App: s.App, Request: req}, tests)
+}
+
+// BuildSource is like Build for a tree, which build nodes turn into an image for each of req.Archs. The next leader may
+// continue it, so Conclude must follow.
+func (s *Session) BuildSource(ctx context.Context, req builder.Request, tests Tests) (*builder.Result, error) {
+	source := s.d.pool.NewSource(req.Dir)
+	defer source.Close()
+	return s.build(ctx, buildpool.Job{App: s.App, Request: req, Source: source}, tests)
+}
+
+func (s *Session) build(ctx context.Context, job buildpool.Job, tests Tests) (_ *builder.Result, err error) {
+	d, r, app, req := s.d, s.Report, s.App, &job.Request
+	req.App, req.Key = app.Name, cluster.AppKey(app.Identity())
 	if req.Logins, err = registries.LoginsFor(d.Plane, d.Store.State(), app.Name); err != nil {
 		return nil, err
 	}
@@ -41,26 +55,30 @@ func (s *Session) Build(ctx context.Context, req builder.Request, tests Tests) (
 		if tests.TestSettings != nil || tests.Skipped != "" {
 			r.Warn(cmp.Or(tests.Skipped, "a dry run or rehearsal skips the tests; the deployment runs them, and stops if they fail"))
 		}
-		return d.buildUnrecorded(ctx, r, req)
+		return d.buildUnrecorded(ctx, r, job)
 	}
-	out, err := d.startBuild(ctx, req)
-	if err != nil {
+	if err := s.recordStart(ctx, &job); err != nil {
 		return nil, err
 	}
-	s.Result.Build = out.Build
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	d.track(out.Build, cancel)
-	defer d.untrack(out.Build)
+	d.track(job.ID, cancel)
+	defer d.untrack(job.ID)
+	if s.termEnded() { // StopBuilds has missed it
+		cancel(control.ErrNotLeading)
+	}
 
 	began := time.Now()
-	result, err := d.buildLogged(ctx, r, req, s.App, out.Build, tests)
+	result, err := d.buildLogged(ctx, r, job, tests)
+	if err != nil && job.HandedOver != nil && job.HandedOver() {
+		return nil, err
+	}
 	if err == nil {
 		recordPhases(r, result, time.Since(began))
 	} else if result = nil; req.Image != "" { // the record names the image, so that it can be deployed again
 		result = &builder.Result{Method: string(detect.MethodImage), Reason: req.Image}
 	}
-	if ferr := d.finishBuild(ctx, out.Build, result, err); ferr != nil && err == nil {
+	if ferr := d.finishBuild(ctx, job.ID, result, err); ferr != nil && err == nil {
 		err = ferr
 	}
 	if e, ok := errors.AsType[*cluster.Error](err); ok && strings.HasSuffix(e.Message, "no start command found") && app.Project == nil && app.Child == nil {
@@ -70,16 +88,17 @@ func (s *Session) Build(ctx context.Context, req builder.Request, tests Tests) (
 }
 
 // buildUnrecorded builds without a record, whose failure would fire an alert and change the app's status.
-func (d *Deployer) buildUnrecorded(ctx context.Context, r *control.Report, req builder.Request) (*builder.Result, error) {
+func (d *Deployer) buildUnrecorded(ctx context.Context, r *control.Report, job buildpool.Job) (*builder.Result, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	id := cluster.BuildID(identity.NewID())
+	job.ID = cluster.BuildID(identity.NewID())
+	id, req := job.ID, &job.Request
 	d.track(id, cancel)
 	defer d.untrack(id)
 	lines := &logline.Writer{Line: r.Line}
 	defer lines.Flush()
 	req.Log, req.Warn, req.Step = lines, r.Warn, func(text string) { r.Step("%s", text) }
-	result, err := d.images.Build(ctx, req)
+	result, err := d.pool.Build(ctx, job)
 	if err != nil {
 		return nil, buildError(ctx, id, err)
 	}
@@ -88,27 +107,16 @@ func (d *Deployer) buildUnrecorded(ctx context.Context, r *control.Report, req b
 
 // Reuse records a build whose result the cluster already has. Its log holds the result's reason.
 func (s *Session) Reuse(ctx context.Context, made *builder.Result) error {
-	out, err := s.d.startBuild(ctx, builder.Request{App: s.App.Name})
-	if err != nil {
+	var job buildpool.Job
+	if err := s.recordStart(ctx, &job); err != nil {
 		return err
 	}
-	s.Result.Build = out.Build
-	log, err := s.d.logs.create(BuildLogName(out.Build), "app", string(s.App.Name), "build", string(out.Build))
+	log, err := s.d.logs.create(BuildLogName(job.ID), "app", string(s.App.Name), "build", string(job.ID))
 	if err == nil {
 		defer log.Close()
 		_, _ = fmt.Fprintln(log, "----->", made.Reason) // a log never fails its build
 	}
-	return cmp.Or(err, s.d.finishBuild(ctx, out.Build, made, err))
-}
-
-// startBuild records a build. It outlives ctx, so that a client that disconnects leaves no unfinished record.
-func (d *Deployer) startBuild(ctx context.Context, req builder.Request) (command.Outcome, error) {
-	if ctx.Err() != nil {
-		return command.Outcome{}, context.Cause(ctx)
-	}
-	ctx, cancel := control.CleanupContext(ctx)
-	defer cancel()
-	return d.Store.Propose(ctx, command.StartBuild{By: d.By(ctx), App: req.App, Commit: req.Commit, Node: d.Self})
+	return cmp.Or(err, s.d.finishBuild(ctx, job.ID, made, err))
 }
 
 func recordPhases(r *control.Report, result *builder.Result, total time.Duration) {
@@ -121,9 +129,8 @@ func recordPhases(r *control.Report, result *builder.Result, total time.Duration
 }
 
 // buildLogged runs the builder, and sends its output to the build log and to the client.
-func (d *Deployer) buildLogged(
-	ctx context.Context, r *control.Report, req builder.Request, app *cluster.App, id cluster.BuildID, tests Tests,
-) (*builder.Result, error) {
+func (d *Deployer) buildLogged(ctx context.Context, r *control.Report, job buildpool.Job, tests Tests) (*builder.Result, error) {
+	id, app, req := job.ID, job.App, &job.Request
 	log, err := d.logs.create(BuildLogName(id), "app", string(app.Name), "build", string(id))
 	if err != nil {
 		return nil, err
@@ -140,9 +147,9 @@ func (d *Deployer) buildLogged(
 		req.Warn(tests.Skipped)
 	}
 	if tests.TestSettings != nil {
-		result, err = d.buildAndTest(ctx, req, app, id, tests)
+		result, err = d.buildAndTest(ctx, job, tests)
 	} else {
-		result, err = d.images.Build(ctx, req)
+		result, err = d.pool.Build(ctx, job)
 	}
 	if err != nil {
 		err = buildError(ctx, id, err)
@@ -209,7 +216,7 @@ func (d *Deployer) untrack(id cluster.BuildID) {
 	delete(d.running, id)
 }
 
-// StopBuilds cancels all builds on this server with cause.
+// StopBuilds ends the builds that this server leads with cause.
 func (d *Deployer) StopBuilds(cause *cluster.Error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -227,26 +234,4 @@ func (d *Deployer) StopBuild(id cluster.BuildID) bool {
 		cancel(errBuildCancelled)
 	}
 	return ok
-}
-
-// FailInterrupted marks all unfinished builds as failed. A new leader calls it before it builds: builds run only on the
-// leader and end with its term.
-func (d *Deployer) FailInterrupted(ctx context.Context, began time.Time) error {
-	st := d.Store.State()
-	for app := range st.Apps() {
-		for b := range st.Builds(app.Name) {
-			if b.State.Ended() {
-				continue
-			}
-			why := "the server that ran the build lost leadership"
-			if b.Node == d.Self && b.CreatedAt.Before(began) {
-				why = "interrupted by a server restart"
-			}
-			_, err := d.Store.Propose(ctx, command.FinishBuild{By: control.Platform(), ID: b.ID, State: cluster.BuildFailed, Failure: why})
-			if err != nil && cluster.KindOf(err) != cluster.KindNotFound {
-				return err
-			}
-		}
-	}
-	return nil
 }

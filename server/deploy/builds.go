@@ -35,8 +35,8 @@ func (d *Deployer) BuildLog(ctx context.Context, app cluster.AppName, id cluster
 	if err != nil {
 		return err
 	}
-	if b.State.Ended() { // else it is written here
-		if err := d.logCopies.need(ctx, endedLog{BuildLogName(id), b.Node}, "build "+string(id)); err != nil {
+	if b.Settled() { // else it is written here
+		if err := d.logCopies.need(ctx, logOfBuild(b), "build "+string(id)); err != nil {
 			return err
 		}
 	}
@@ -55,10 +55,14 @@ func (d *Deployer) CancelBuild(ctx context.Context, app cluster.AppName, id clus
 	if b.State.Ended() {
 		return cluster.Conflict("ended", "build %s cannot be cancelled", id).Because("its state is already %s", b.State)
 	}
-	if d.StopBuild(id) {
+	if !b.Resumable && d.StopBuild(id) {
 		return nil
 	}
+	// The record comes first, so that no later leader resumes the build.
 	_, err = d.Store.Propose(ctx, command.FinishBuild{By: d.By(ctx), ID: id, State: cluster.BuildCancelled, Failure: "cancelled"})
+	if err == nil {
+		d.StopBuild(id)
+	}
 	return err
 }
 

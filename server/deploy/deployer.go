@@ -7,15 +7,19 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/buildpool"
 	"paas/server/control"
 	"paas/server/fleet"
+	"paas/server/sourcestore"
 )
 
 // Config configures a Deployer.
 type Config struct {
-	Images Images
-	Fleet  *fleet.Fleet
-	Peers  *control.Peering
+	Images  Images
+	Pool    *buildpool.Pool
+	Sources *sourcestore.Store
+	Fleet   *fleet.Fleet
+	Peers   *control.Peering
 	// Node returns the connection to a node's agent.
 	Node func(cluster.NodeID) (mesh.NodeCalls, error)
 	// TestApp creates the apps in which tests run.
@@ -31,6 +35,9 @@ type Config struct {
 type Deployer struct {
 	*control.Plane
 	images    Images
+	pool      *buildpool.Pool
+	stored    *sourcestore.Store
+	orphans   []orphan // from TakeOver to ResumeBuilds
 	copies    *imageCopies
 	queue     *Queue
 	logs      *buildLogs
@@ -56,6 +63,7 @@ func New(p *control.Plane, c Config) *Deployer {
 	logs.keep = c.LogWriter
 	d := &Deployer{
 		Plane: p, images: c.Images, logs: logs, tmp: c.TempDir, queue: NewQueue(), testApp: c.TestApp, rehearse: c.Rehearse,
+		pool: c.Pool, stored: c.Sources,
 		copies:    &imageCopies{Plane: p, images: c.Images, peers: c.Peers},
 		logCopies: &logCopier{Plane: p, logs: logs, peers: c.Peers, tmp: c.TempDir},
 		spaces:    f.Spaces(), crashLogs: f.CrashLogs(), canaries: f.Canaries(), unplaced: f.Unplaced(), routers: f.RouterStatuses,

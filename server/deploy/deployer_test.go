@@ -17,6 +17,7 @@ import (
 	"paas/builder"
 	"paas/cluster"
 	"paas/scripts/fixture"
+	"paas/server/buildpool"
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/server/fleet"
@@ -36,6 +37,7 @@ func (prunedImages) Build(ctx context.Context, _ builder.Request) (*builder.Resu
 
 func newTestDeployer(t *testing.T, p *control.Plane, peers *control.Peering) *Deployer {
 	return New(p, Config{
+		Pool:   buildpool.New(p, buildpool.Config{Images: prunedImages{}}),
 		Images: prunedImages{}, Fleet: fleet.New(p, fleet.Config{}), Peers: peers, LogDir: t.TempDir(), TempDir: t.TempDir(),
 	})
 }

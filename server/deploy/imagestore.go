@@ -7,13 +7,14 @@ import (
 	"paas/builder"
 	"paas/builder/registry"
 	"paas/cluster"
+	"paas/server/buildpool"
 )
 
 // Images builds and stores images. *builder.Builder is the implementation.
 type Images interface {
 	Run(ctx context.Context) error
 	Endpoint() cluster.RegistryEndpoint
-	Build(ctx context.Context, r builder.Request) (*builder.Result, error)
+	buildpool.Images
 	CheckLogin(ctx context.Context, l builder.Login) error
 	Trim(ctx context.Context) error
 	ImageStore

@@ -62,6 +62,12 @@ func (c *logCopier) serveLog(w http.ResponseWriter, r *http.Request) {
 type endedLog struct {
 	name string
 	node cluster.NodeID // where it was written, if that is known
+	// resumed is set if other servers than node may have a part of the log, from their own terms.
+	resumed bool
+}
+
+func logOfBuild(b *cluster.Build) endedLog {
+	return endedLog{BuildLogName(b.ID), b.Node, b.Resumes > 0}
 }
 
 // updatePending adds the logs that have ended in d to pending, and removes those whose record is gone.
@@ -71,8 +77,8 @@ func updatePending(pending map[string]endedLog, d cluster.Diff) {
 			if _, err := d.New.Build(old.ID); err != nil { // otherwise its app was renamed
 				delete(pending, BuildLogName(old.ID))
 			}
-		} else if now.State.Ended() {
-			pending[BuildLogName(now.ID)] = endedLog{BuildLogName(now.ID), now.Node}
+		} else if now.Settled() {
+			pending[BuildLogName(now.ID)] = logOfBuild(now)
 		}
 	}
 	for old, now := range d.Deployments() {
@@ -126,6 +132,10 @@ func (c *logCopier) pass(ctx context.Context, pending map[string]endedLog) bool 
 // bring makes a log be here, if any server has it. Servers in silent are not asked;
 // those that do not answer are added. An error says that one may have it.
 func (c *logCopier) bring(ctx context.Context, l endedLog, silent map[cluster.NodeID]bool) (found bool, err error) {
+	if l.resumed && l.node != c.Self && !silent[l.node] {
+		_, err := c.fetch(ctx, l.node, l.name)
+		silent[l.node] = err != nil
+	}
 	if _, err := os.Stat(c.logs.path(l.name)); err == nil {
 		return true, nil
 	}

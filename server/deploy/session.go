@@ -21,9 +21,13 @@ type Session struct {
 	Result *api.DeployResult
 	// DryRun makes Build record nothing and run no tests, and Replicate do nothing. The caller must not call Release.
 	DryRun bool
+	// Handover is nil if the caller repeats the deployment after a leader change, or if nobody does.
+	Handover *Handover
 
-	d     *Deployer
-	leave func()
+	d       *Deployer
+	term    <-chan struct{} // closed when the term ends in which the session began
+	resumes cluster.BuildID // the build of an earlier leader for which the session was made
+	leave   func()
 }
 
 // Begin waits for the app's turn. The caller must call End.
@@ -36,13 +40,31 @@ func (d *Deployer) Begin(ctx context.Context, r *control.Report, name cluster.Ap
 	if err != nil {
 		return nil, err
 	}
+	return d.newSession(ctx, r, name, leave)
+}
+
+// newSession returns the session of a caller that has the app's turn. It calls leave if there is an error.
+func (d *Deployer) newSession(ctx context.Context, r *control.Report, name cluster.AppName, leave func()) (*Session, error) {
+	var ended <-chan struct{}
+	if term, _ := d.CurrentTerm(); term != nil {
+		ended = term.Done()
+	}
 	st, app, err := d.FindApp(ctx, name) // the app or the disk space may have gone meanwhile
 	if err := cmp.Or(err, d.CheckRoom()); err != nil {
 		leave()
 		return nil, err
 	}
 	return &Session{App: app, Report: r, Result: &api.DeployResult{App: name, URL: d.AppURL(st, name)}, d: d,
-		leave: sync.OnceFunc(leave)}, nil
+		term: ended, leave: sync.OnceFunc(leave)}, nil
+}
+
+func (s *Session) termEnded() bool {
+	select {
+	case <-s.term:
+		return true
+	default:
+		return false
+	}
 }
 
 // End gives up the app's turn. Further calls do nothing.

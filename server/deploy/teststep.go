@@ -16,7 +16,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/cluster/logline"
-	"paas/scheduler"
+	"paas/server/buildpool"
 	"paas/server/control"
 )
 
@@ -36,23 +36,33 @@ type Tests struct {
 	Skipped string
 }
 
-// buildAndTest builds the image and runs the tests. Their databases start during the build.
-func (d *Deployer) buildAndTest(
-	ctx context.Context, req builder.Request, app *cluster.App, id cluster.BuildID, test Tests,
-) (made *builder.Result, err error) {
-	here := d.onThisNode()
-	_, noRoom := scheduler.PickNode(d.Store.State(), cluster.Process{MemoryBytes: cluster.DefaultMemoryBytes, Constraints: here}, "")
-	req.Test = &builder.TestRequest{Local: noRoom == nil}
+// errTestNodeLost is the cause of a test step whose node became unreachable.
+var errTestNodeLost = errors.New("the node of the tests was lost")
 
+// buildAndTest builds the image and runs the tests. If their node is lost, it repeats both once, because only that node
+// may have had the test image.
+func (d *Deployer) buildAndTest(ctx context.Context, job buildpool.Job, test Tests) (*builder.Result, error) {
+	job.Request.Test = &builder.TestRequest{}
+	made, err := d.buildAndTestOnce(ctx, job, test)
+	if errors.Is(err, errTestNodeLost) && d.Store.State().NodeCount() > 1 && (job.HandedOver == nil || !job.HandedOver()) {
+		job.Request.Warn(errTestNodeLost.Error() + "; the build starts again")
+		return d.buildAndTestOnce(ctx, job, test)
+	}
+	return made, err
+}
+
+// buildAndTestOnce starts the databases of the tests during the build.
+func (d *Deployer) buildAndTestOnce(ctx context.Context, job buildpool.Job, test Tests) (made *builder.Result, err error) {
+	req := job.Request
 	var testApp *cluster.App
 	var built time.Time
 	g, preparing := errgroup.WithContext(ctx)
 	g.Go(func() (err error) {
-		testApp, err = d.testApp(preparing, app, id, test.Services)
+		testApp, err = d.testApp(preparing, job.App, job.ID, test.Services)
 		return testsDidNotRun(err)
 	})
 	g.Go(func() (err error) {
-		made, err = d.images.Build(preparing, req)
+		made, err = d.pool.Build(preparing, job)
 		built = time.Now()
 		return err
 	})
@@ -66,9 +76,6 @@ func (d *Deployer) buildAndTest(
 	for _, l := range testApp.Links {
 		_, _ = fmt.Fprintf(req.Log, "       %s points to the temporary database %s\n", l.Variable, l.To) // a log never fails its build
 	}
-	if made.Test.Image.Repository == "" {
-		made.Test.Process.Constraints = here
-	}
 	if err := d.runTests(ctx, req, testApp, made.Test, test.Timeout); err != nil {
 		return nil, err
 	}
@@ -76,11 +83,6 @@ func (d *Deployer) buildAndTest(
 	made.Phases["test"] = time.Since(built)
 	req.Step("Tests passed in " + format.Duration(made.Phases["test"].Round(100*time.Millisecond)))
 	return made, nil
-}
-
-// onThisNode returns the constraints that select this server's node.
-func (d *Deployer) onThisNode() []cluster.Constraint {
-	return []cluster.Constraint{{Key: "name", Value: control.NodeName(d.Store.State(), d.Self)}}
 }
 
 // runTests runs the test command in a test app, which has no config but the URLs of its databases.
@@ -109,6 +111,8 @@ func (d *Deployer) runTests(
 	case limited.Err() != nil:
 		return failed.Because("they timed out after %s", format.Duration(timeout)).
 			WithHint("raise timeout under [test] in paas.toml" + skip)
+	case cluster.KindOf(err) == cluster.KindUnavailable:
+		return testsDidNotRun(errors.Join(err, errTestNodeLost))
 	case err != nil:
 		return testsDidNotRun(err)
 	case code == 137:

@@ -14,12 +14,21 @@ import (
 // the command that cancels it.
 func (d *Deployer) Turn(ctx context.Context, r *control.Report, app cluster.AppName, what string) (leave func(), err error) {
 	t := d.queue.join(app, what)
+	leave = func() { d.queue.leave(app, t) }
+	if err := d.awaitTurn(ctx, r, app, t); err != nil {
+		leave()
+		return nil, err
+	}
+	return leave, nil
+}
+
+func (d *Deployer) awaitTurn(ctx context.Context, r *control.Report, app cluster.AppName, t *ticket) error {
 	told := ""
 	for {
 		st := d.Store.State()
 		ahead := d.queue.ahead(app, t)
 		if ahead == nil && st.ActiveDeployment(app) == nil && !rollsBackData(st, app) {
-			return func() { d.queue.leave(app, t) }, nil
+			return nil
 		}
 		id, wait := waitOf(st, app, ahead, time.Now())
 		if id != told {
@@ -33,8 +42,7 @@ func (d *Deployer) Turn(ctx context.Context, r *control.Report, app cluster.AppN
 		case <-t.news:
 		case <-d.Store.Changed(st.Index()):
 		case <-ctx.Done():
-			d.queue.leave(app, t)
-			return nil, context.Cause(ctx)
+			return context.Cause(ctx)
 		}
 	}
 }

@@ -221,17 +221,19 @@ func (g *Host) deploy(ctx context.Context, r *control.Report, p *push, in hookRe
 	app := s.App
 	src := g.pushedCommit(ctx, app, p, in, v, env)
 	o := releaseplan.Overrides{Description: v.options.message, Canary: v.options.canary, Push: new(v.deploy.move())}
+	src.Keep = func(ctx context.Context) error { return g.keepPush(ctx, app, p.repo, in) }
 	a, err := g.deployer.BuildArtifact(ctx, s, src, o)
 	if err == nil {
-		err = g.keepPush(ctx, app, p.repo, in)
+		err = src.Keep(ctx)
 	}
 	switch {
 	case err != nil:
-		return s.Result, err
 	case !p.keep():
-		return s.Result, deploy.ErrDeployCancelled
+		err = deploy.ErrDeployCancelled
+	default:
+		err = g.deployer.RollOut(ctx, s, a, o)
 	}
-	return s.Result, g.deployer.RollOut(ctx, s, a, o)
+	return s.Result, s.Conclude(ctx, err)
 }
 
 // pushedCommit returns the commit to deploy. Its tree is refused if git would not accept the push afterwards.

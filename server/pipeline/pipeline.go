@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/deploy"
@@ -38,6 +39,8 @@ type Config struct {
 	Databases Databases
 	Apps      Apps
 	Checkout  CheckoutFunc
+	// Actor returns the holder of a token with its rights in a state.
+	Actor func(*cluster.State, *cluster.Token) rest.Actor
 }
 
 // service implements the API services for builds, deployments, releases and previews.
@@ -46,10 +49,14 @@ type service struct {
 	config Config
 }
 
-// Part returns the API services.
+// Part returns the API services, and the loop that finishes the deployments of an earlier leader.
 func (p Pipeline) Part(c Config) control.Part {
 	s := &service{p, c}
-	return control.Part{API: func(all *api.Services) {
+	resume := control.Loop{Name: "interrupted builds", Run: func(ctx context.Context) error {
+		p.ResumeBuilds(ctx, s.resume)
+		return nil
+	}}
+	return control.Part{Leading: []control.Loop{resume}, API: func(all *api.Services) {
 		all.Deploys, all.ImageArchives, all.Builds, all.Releases, all.Previews = s, s, s, s, s
 	}}
 }
@@ -94,14 +101,14 @@ func (p Pipeline) runStages(ctx context.Context, s *deploy.Session, in Request) 
 	a, err := p.BuildArtifact(ctx, s, in.Source, in.Overrides)
 	switch {
 	case err != nil:
-		return err
+		return s.Conclude(ctx, err)
 	case in.Rehearse != "":
 		return s.Rehearse(ctx, a, in.Overrides, in.Rehearse)
 	case in.DryRun:
 		s.Result.Preview, err = previewOf(s.Plan(ctx, a, in.Overrides))
 		return err
 	}
-	return p.RollOut(ctx, s, a, in.Overrides)
+	return s.Conclude(ctx, p.RollOut(ctx, s, a, in.Overrides))
 }
 
 // RollOut releases an artifact. A review app then runs its seed command.

@@ -30,6 +30,8 @@ type Source struct {
 	CommitInfo *cluster.CommitInfo
 	// Stored is set if Commit is in the app's repository or in its Git source, so that it can be rebuilt.
 	Stored bool
+	// Keep stores Commit on a majority of the servers. It is nil unless a push has just delivered it.
+	Keep func(context.Context) error
 	// Options are the build options of a Compose file, or nil.
 	Options *builder.Service
 	// Renew is that of builder.Request.
@@ -51,9 +53,14 @@ func Renewal(fresh bool) time.Time {
 }
 
 // BuildArtifact builds and tests a source, and replicates its images. The build sees the variables that o sets.
+// Session.Conclude must follow if the source is a tree.
 func (p Pipeline) BuildArtifact(ctx context.Context, s *deploy.Session, src Source, o releaseplan.Overrides) (*releaseplan.Artifact, error) {
 	app := s.App
-	o, err := o.Complete(p.Store.State(), app)
+	var err error
+	if s.Handover, err = p.handover(ctx, app, src, o); err != nil {
+		return nil, err
+	}
+	o, err = o.Complete(p.Store.State(), app)
 	if err := cmp.Or(app.NoService("nothing was deployed"), err); err != nil {
 		return nil, err
 	}
@@ -78,7 +85,11 @@ func (p Pipeline) BuildArtifact(ctx context.Context, s *deploy.Session, src Sour
 	if err != nil {
 		return nil, err
 	}
-	made, err := s.Build(ctx, req, src.tests(p.Store.State(), app, settings))
+	build := s.Build
+	if runsSteps(req, settings) {
+		build, req.Archs = s.BuildSource, releaseplan.BuildArchitectures(p.Store.State(), app, settings, o.Declaration)
+	}
+	made, err := build(ctx, req, src.tests(p.Store.State(), app, settings))
 	if err != nil {
 		return nil, err
 	}
@@ -95,6 +106,12 @@ func (p Pipeline) BuildArtifact(ctx context.Context, s *deploy.Session, src Sour
 	}
 	a.Build, a.Commit, a.CommitInfo, a.Pushed, a.Prebuilt = s.Result.Build, src.Commit, src.CommitInfo, src.Stored, src.Image
 	return a, s.Replicate(ctx, a)
+}
+
+// runsSteps reports whether a request builds its tree, as opposed to naming a prebuilt image.
+func runsSteps(req builder.Request, settings detect.Settings) bool {
+	ownDockerfile := req.Service != nil && req.Service.Dockerfile+req.Service.Inline != ""
+	return req.Dir != "" && (ownDockerfile || settings.Manifest.Build.Image == "")
 }
 
 // newArtifact seals the result of a build for an app. embedded has the config values that the image may contain.

@@ -76,7 +76,7 @@ func (r *run) replicaNeed() (n need) {
 func (r *run) rooms() (all []room) {
 	st := r.Store.State()
 	for n := range st.Nodes() {
-		if !n.Apps || n.State != cluster.NodeUp || n.Cordoned || n.Draining {
+		if !n.Schedulable() || n.Reserved() {
 			continue
 		}
 		free := room{n, n.MemoryBytes - st.ReservedOn(n.ID).MemoryBytes, math.MaxInt64 / 2}

@@ -12,29 +12,20 @@ import (
 	"paas/cluster/format"
 )
 
-// nodesByArch counts the nodes that run apps by their architecture.
-func nodesByArch(st *cluster.State) map[string]int {
-	count := map[string]int{}
-	for n := range st.Nodes() {
-		if n.Apps && n.Arch != "" {
-			count[n.Arch]++
-		}
-	}
-	return count
-}
-
 // Architectures returns those for which an app's image is wanted, best first: that of its volume's node, that of its
 // current image, then the most common. A database gets only the first, because its files and replication are not
 // portable, and so does any app while a server could not store variants.
 func Architectures(st *cluster.State, app *cluster.App) []string {
-	count := nodesByArch(st)
+	count := nodesFor(st, nil)
 	rank := map[string]int{}
 	if r, err := st.Release(app.Name, app.Current); err == nil {
 		rank[r.Image.Arch] = 1
 	}
 	for _, v := range slices.AppendSeq(guestVolumes(st, app.Name), st.VolumesOf(app.Name)) {
 		if n, err := st.Node(v.Node); err == nil && v.Attached() {
-			rank[n.Arch] = 2
+			if rank[n.Arch] = 2; n.Reserved() { // the volume keeps its replica there
+				count[n.Arch]++
+			}
 		}
 	}
 	all := slices.SortedFunc(maps.Keys(count), func(a, b string) int {
@@ -44,6 +35,41 @@ func Architectures(st *cluster.State, app *cluster.App) []string {
 		return all[:min(1, len(all))]
 	}
 	return all
+}
+
+// BuildArchitectures returns those of Architectures that have a node for one of the processes of a source. declared may
+// be nil.
+func BuildArchitectures(st *cluster.State, app *cluster.App, source detect.Settings, declared *cluster.Declaration) []string {
+	processes := map[cluster.ProcessType]cluster.Process{}
+	for t, constraints := range source.Constraints() {
+		processes[t] = cluster.Process{Constraints: constraints}
+	}
+	if app.IsReview() { // it has the constraints of its parent
+		processes = cmp.Or(st.ParentRelease(app), &cluster.Release{}).Processes
+	} else if declared != nil {
+		processes = declared.Processes
+	}
+	all, count := Architectures(st, app), nodesFor(st, processes)
+	if wanted := slices.DeleteFunc(slices.Clone(all), func(arch string) bool { return count[arch] == 0 }); len(wanted) > 0 {
+		return wanted
+	}
+	return all
+}
+
+// nodesFor counts the nodes on which one of the processes may run, by their architecture; nil is any process. A release
+// command without constraints runs wherever the image can, so it does not count.
+func nodesFor(st *cluster.State, processes map[cluster.ProcessType]cluster.Process) map[string]int {
+	count := map[string]int{}
+	for n := range st.Nodes() {
+		admits := len(processes) == 0
+		for t, p := range processes {
+			admits = admits || (t != cluster.ProcessRelease || len(p.Constraints) > 0) && p.RefusedBy(n) == nil
+		}
+		if admits && n.Apps && n.Arch != "" && !n.Reserved() {
+			count[n.Arch]++
+		}
+	}
+	return count
 }
 
 // ChooseImages reduces a build's images to those that the app needs.
@@ -78,18 +104,17 @@ func selectImages(made *builder.Result, archs []string) {
 
 // architectureWarnings names the nodes that cannot run a build's images.
 func architectureWarnings(st *cluster.State, made *builder.Result) []string {
-	count := nodesByArch(st)
+	count := nodesFor(st, made.Processes)
 	var warnings []string
 	for _, arch := range slices.Sorted(maps.Keys(count)) {
 		if _, runs := (&cluster.Release{Image: made.Image, Variants: made.Variants}).ImageFor(arch); runs {
 			continue
 		}
-		why := "it was built on the leader, which is " + made.Image.Arch
+		why := "no " + arch + " node has built it; see: paas help build nodes"
 		if made.Method == string(detect.MethodImage) || made.Method == builder.MethodArchive {
-			why = "it is only for " + made.Image.Arch
+			why = "it is only for " + made.Image.Arch + "; to use all nodes, deploy a multi-platform image from a registry with --image"
 		}
-		warnings = append(warnings, fmt.Sprintf("the image cannot run on %s, because %s; to use all nodes, deploy a "+
-			"multi-platform image from a registry with --image", format.Count(count[arch], arch+" node"), why))
+		warnings = append(warnings, fmt.Sprintf("the image cannot run on %s, because %s", format.Count(count[arch], arch+" node"), why))
 	}
 	return warnings
 }

@@ -72,7 +72,7 @@ func TestImagesAreChosenForTheNodesThatRunThem(t *testing.T) {
 		t.Errorf("after a failed pull for arm64: %+v", made.Variants)
 	}
 	wantWarnings(t, architectureWarnings(d.State(), &builder.Result{Method: "node", Image: cluster.Image{Arch: "amd64"}}),
-		"cannot run on 2 arm64 nodes, because it was built on the leader")
+		"cannot run on 2 arm64 nodes, because no arm64 node has built it")
 }
 
 func TestDataThatWouldBeLostIsNamed(t *testing.T) {

@@ -78,7 +78,7 @@ func (m *Manager) runTask(ctx context.Context, t *cluster.Task) {
 
 // supervise runs the step, and stops it if the task is cancelled or loses its rights.
 func (s *step) supervise(term context.Context) error {
-	ctx, stop := context.WithCancelCause(rest.WithRequest(term, s.id, s.data.Address))
+	ctx, stop := context.WithCancelCause(rest.WithRequest(control.Repeated(term), s.id, s.data.Address))
 	actor, err := s.authorize(s.Store.State())
 	var watcher sync.WaitGroup
 	if err == nil {

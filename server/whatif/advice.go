@@ -117,7 +117,7 @@ func (r *report) adviseRoom(p process, lost map[cluster.NodeID]bool) {
 func (r *report) smallestZone(lost map[cluster.NodeID]bool) string {
 	memory, smallest := map[string]int64{}, "ZONE"
 	for n := range r.st.Nodes() {
-		if n.Schedulable() && !lost[n.ID] {
+		if n.Schedulable() && !n.Reserved() && !lost[n.ID] {
 			memory[n.Zone] += n.MemoryBytes
 		}
 	}

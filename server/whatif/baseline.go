@@ -230,7 +230,7 @@ func (b *baseline) lostVolume(p process, lost map[cluster.NodeID]bool) *cluster.
 // freeMemory returns the unreserved memory of the nodes that accept replicas.
 func (b *baseline) freeMemory() (bytes int64) {
 	for n := range b.st.Nodes() {
-		if n.Schedulable() {
+		if n.Schedulable() && !n.Reserved() {
 			bytes += max(0, n.MemoryBytes-b.st.ReservedOn(n.ID).MemoryBytes)
 		}
 	}

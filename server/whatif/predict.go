@@ -82,7 +82,8 @@ func Predict(in Input, s Scenario) (*Prediction, error) {
 func (x newNodes) template(in Input) (cluster.Node, error) {
 	like := &cluster.Node{}
 	for n := range in.State.Nodes() {
-		if cmp.Or(count(n.Apps)-count(like.Apps), count(x.zone != "" && n.Zone == x.zone)-count(x.zone != "" && like.Zone == x.zone),
+		if cmp.Or(count(n.Apps && !n.Reserved())-count(like.Apps && !like.Reserved()),
+			count(x.zone != "" && n.Zone == x.zone)-count(x.zone != "" && like.Zone == x.zone),
 			cmp.Compare(n.MemoryBytes, like.MemoryBytes)) > 0 {
 			like = n
 		}

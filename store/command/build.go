@@ -13,6 +13,16 @@ type StartBuild struct {
 	App    cluster.AppName
 	Commit string
 	Node   cluster.NodeID
+	// Resumable and Request are those of cluster.Build.
+	Resumable bool                  `cbor:",omitempty"`
+	Request   *cluster.BuildRequest `cbor:",omitempty"`
+}
+
+func (c StartBuild) fieldLevel() int {
+	if c.Resumable || c.Request != nil {
+		return cluster.LevelBuildNodes
+	}
+	return 0
 }
 
 func (c StartBuild) apply(d *cluster.Draft) (Outcome, error) {
@@ -24,7 +34,7 @@ func (c StartBuild) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	b := cluster.Build{
 		ID: cluster.BuildID(fmt.Sprintf("b-%d", d.NextSequence())), App: c.App, State: cluster.BuildRunning,
-		Commit: c.Commit, CreatedAt: c.At, CreatedBy: c.Actor, Node: c.Node,
+		Commit: c.Commit, CreatedAt: c.At, CreatedBy: c.Actor, Node: c.Node, Resumable: c.Resumable, Request: c.Request,
 	}
 	d.PutBuild(b)
 	c.event(d, cluster.Event{Action: "build.started", App: c.App, Target: string(b.ID), Text: fmt.Sprintf("build %s started", b.ID)})
@@ -42,7 +52,7 @@ type FinishBuild struct {
 	Image   cluster.Image
 	Failure string
 	Bases   []cluster.Base `cbor:",omitempty"`
-	// Rejected ends a build again that has succeeded, because its image has failed a rehearsal. Only State and Failure apply.
+	// Rejected ends a build again that has succeeded, because it gets no release. Only State and Failure apply.
 	Rejected bool `cbor:",omitempty"`
 }
 
@@ -69,7 +79,7 @@ func (c FinishBuild) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{Build: c.ID}, nil
 	}
 	if found.State.Ended() {
-		return Outcome{}, cluster.Conflict("build_ended", "build %s has already finished", c.ID).Because("its state is %s", found.State)
+		return Outcome{}, buildEnded(found)
 	}
 	if c.State == cluster.BuildSucceeded {
 		if err := c.Image.Validate(); err != nil {
@@ -85,6 +95,9 @@ func (c FinishBuild) apply(d *cluster.Draft) (Outcome, error) {
 // endBuild ends b and says so.
 func endBuild(by By, d *cluster.Draft, b cluster.Build, state cluster.BuildState, why string) {
 	b.State, b.FinishedAt, b.Failure = state, by.At, ""
+	if state != cluster.BuildSucceeded || b.Request == nil {
+		b.Resumable, b.Request = false, nil
+	}
 	text := fmt.Sprintf("build %s %s", b.ID, state)
 	if state != cluster.BuildSucceeded && why != "" {
 		b.Failure = oneLine(why)

@@ -82,6 +82,8 @@ func everyCommand() []Command {
 		SetUpdates{By: by(1), App: "blog", Settings: cluster.UpdateSettings{Policy: cluster.UpdatesPatch}, FileImage: "notes:1.0.0"},
 		RecordImageCheck{By: by(1), App: "blog", Check: cluster.ImageCheck{Image: "notes:1.0.0"}, Handled: true, Begin: testPatch(1)},
 		BeginDataRollback{By: by(1), App: "blog", ID: "r", To: 1, Points: []cluster.DataPoint{{Database: "db", Moment: epoch}}},
+		PlaceBuild{By: by(1), ID: "b-1", Builder: cluster.Builder{Arch: "arm64", Node: "n", Name: "h4"}},
+		ResumeBuild{By: by(1), ID: "b-1", Node: "n"}, CloseBuild{By: by(1), ID: "b-1"},
 		AdvanceDataRollback{By: by(1), App: "blog", ID: "r", From: cluster.DataRestoring, Failure: "the disk is full"},
 		AdvanceUpdate{By: by(1), App: "blog", Phase: cluster.UpdateSkipped, Reason: "the policy was changed"},
 		AddCatalog{By: by(1), Catalog: testCatalog("acme")}, RemoveCatalog{By: by(1), Name: "acme"},

@@ -246,7 +246,7 @@ func (g *commands) drawJoin() Command {
 
 func (g *commands) drawBuild() Command {
 	if rapid.Bool().Draw(g.t, "start") {
-		return StartBuild{By: g.by(), App: g.app()}
+		return g.drawResumableBuild()
 	}
 	return FinishBuild{By: g.by(), ID: cluster.BuildID(g.id("b")), State: cluster.BuildState(rapid.IntRange(0, 4).Draw(g.t, "build")), Image: testImage}
 }

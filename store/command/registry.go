@@ -158,6 +158,9 @@ const (
 	typeAdvanceUpdate
 	typeBeginDataRollback
 	typeAdvanceDataRollback
+	typePlaceBuild
+	typeResumeBuild
+	typeCloseBuild
 	typesEnd // keep last
 )
 
@@ -336,6 +339,10 @@ var registry = [typesEnd]struct {
 
 	typeBeginDataRollback:   {BeginDataRollback{}, 5, appDeveloper},
 	typeAdvanceDataRollback: {AdvanceDataRollback{}, 5, platformOnly},
+
+	typePlaceBuild:  {PlaceBuild{}, 5, platformOnly},
+	typeResumeBuild: {ResumeBuild{}, 5, platformOnly},
+	typeCloseBuild:  {CloseBuild{}, 5, platformOnly},
 }
 
 // commandTypes is the inverse of registry.

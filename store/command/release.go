@@ -113,6 +113,7 @@ func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
 		Origin: c.Origin, PromotedFrom: c.PromotedFrom, Files: c.Files, Declaration: c.Declaration, SourceDigest: c.SourceDigest,
 		Mounts: c.Mounts, CommitInfo: c.CommitInfo,
 	}, c.Push, c.Canary)
+	closeBuild(d, c.Build, out.Deployment)
 	if c.MovesData {
 		skipTrial(d, out.Deployment)
 	}

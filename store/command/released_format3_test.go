@@ -19,6 +19,14 @@ var (
 
 // addedSinceFormat3 tells for each newer field why a server below level 5 never meets it.
 var addedSinceFormat3 = map[string]string{
+	"cluster.Build.builders":       "only PlaceBuild sets it, which needs level 5",
+	"cluster.Build.resumes":        "only ResumeBuild sets it, which needs level 5",
+	"cluster.Build.resumable":      "it comes from StartBuild.Resumable",
+	"cluster.Build.request":        "it comes from StartBuild.Request",
+	"cluster.Build.deployment":     "only a resumable build gets it",
+	"command.StartBuild.Resumable": "fieldLevel requires LevelBuildNodes",
+	"command.StartBuild.Request":   "fieldLevel requires LevelBuildNodes",
+
 	"cluster.App.data_rollback":     "only BeginDataRollback sets it, which needs level 5",
 	"cluster.Deployment.swaps_data": "only AdvanceDataRollback sets it, which needs level 5",
 	"cluster.Deployment.data":       "it comes from BeginCommand.Data or AdvanceDataRollback",

@@ -143,6 +143,7 @@ type deployPage struct {
 	Row           deployRow
 	Heading, Line string
 	Method        string
+	Builders      []cluster.Builder
 	Axis          []chart.Tick
 	Now           string // position of the current time, as a percentage; "" when finished
 	Bars          []bar
@@ -216,7 +217,7 @@ func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Tim
 		before = "The app has no release yet."
 	}
 	if d.Build != nil {
-		p.Method = d.Build.Reason
+		p.Method, p.Builders = d.Build.Reason, d.Build.Builders
 	}
 	ready := 0
 	if d.Rollout != nil {

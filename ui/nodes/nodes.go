@@ -242,7 +242,7 @@ func askDrainNode(ctx context.Context, v *web.Visit) (*web.View, error) {
 	c := &web.Confirmation{Question: "Drain " + n.Name + "?",
 		Text:   []string{"Its replicas move to other nodes, except those with a volume. It gets no new ones until you uncordon it."},
 		Action: at + "/schedule", Fields: map[string]string{"schedule": "draining"}, Button: "Drain", Keep: "Cancel", Back: at}
-	if !slices.ContainsFunc(all, func(o api.NodeInfo) bool { return o.ID != n.ID && o.Schedulable() }) {
+	if !slices.ContainsFunc(all, func(o api.NodeInfo) bool { return o.ID != n.ID && o.Schedulable() && !o.Reserved() }) {
 		c.Warning, c.Risky = "No other node can run replicas, so deployments and config changes will fail.", true
 	}
 	return web.Confirm(v.ClusterView("", n.Name, "/cluster"), c, "paas nodes drain "+n.Name), nil

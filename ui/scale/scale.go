@@ -93,7 +93,7 @@ func roomFor(p *cluster.Process, nodes []api.NodeInfo) int {
 		need = p.ReservedBytes
 	}
 	for i := range nodes {
-		if n := &nodes[i]; n.Schedulable() && p.RefusedBy(&n.Node) == nil {
+		if n := &nodes[i]; n.Schedulable() && !n.Reserved() && p.RefusedBy(&n.Node) == nil {
 			room += int(max(0, n.MemoryBytes-n.ReservedBytes) / need)
 		}
 	}

@@ -1,0 +1,142 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/buildpool"
+	"paas/server/control"
+	"paas/store/command"
+)
+
+// A Handover lets the next leader finish a deployment without its client.
+type Handover struct {
+	// Request is sealed by the caller, who also resumes it.
+	Request cluster.Secret
+	// Prepare makes durable what the release needs apart from the source. It may be nil.
+	Prepare func(context.Context) error
+}
+
+// CanHandOver reports whether another server could continue a build. A single server does not resume builds after a
+// restart, which a build may have caused.
+func (d *Deployer) CanHandOver() bool {
+	return d.Store.State().Settings().FeatureLevel >= cluster.LevelBuildNodes && len(d.Voters().Others) > 0
+}
+
+// recordStart records the build of a job, or takes over the one that an earlier leader has left for the same request.
+func (s *Session) recordStart(ctx context.Context, job *buildpool.Job) error {
+	d := s.d
+	start := command.StartBuild{App: s.App.Name, Commit: job.Request.Commit, Node: d.Self,
+		Resumable: job.Source != nil && d.CanHandOver()}
+	orphan, err := s.adopt(ctx, start)
+	if err != nil {
+		return err
+	}
+	if start.Resumable && orphan == "" && s.Handover != nil {
+		if start.Request, err = s.storeRequest(ctx, job.Source); err != nil && ctx.Err() == nil {
+			s.Report.Warn("this build will not survive a leader change: " + control.FailureText(err))
+			start.Resumable = false
+		}
+	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	recording, cancel := control.CleanupContext(ctx) // so that a client that disconnects leaves no unfinished record
+	defer cancel()
+	start.By = d.By(ctx)
+	var c command.Command = start
+	if orphan != "" {
+		if err := d.Authorize(start); err != nil {
+			return err
+		}
+		// This server may have written a part of the log in an earlier term. The node sends all of it again.
+		if err := os.RemoveAll(d.logs.path(BuildLogName(orphan))); err != nil {
+			return fmt.Errorf("replace the log of build %s: %w", orphan, err)
+		}
+		c = command.ResumeBuild{By: d.CleanupBy(ctx), ID: orphan, Node: d.Self}
+	}
+	out, err := d.Store.Propose(recording, c)
+	if err != nil {
+		return err
+	}
+	if job.ID, s.Result.Build = out.Build, out.Build; start.Resumable {
+		job.HandedOver = func() bool { return s.handedOver(ctx) }
+		text := fmt.Sprintf("Starting build %s, which continues if the leader fails", out.Build)
+		if orphan != "" {
+			text = fmt.Sprintf("Continuing build %s after a leader change", out.Build)
+		}
+		s.Report.Send(api.Progress{Kind: api.ProgressStep, Text: text, Resumable: new(*s.Result)})
+	}
+	return nil
+}
+
+func (s *Session) storeRequest(ctx context.Context, source *buildpool.Source) (*cluster.BuildRequest, error) {
+	archive, err := source.Archive(ctx)
+	if err == nil && s.Handover.Prepare != nil {
+		err = s.Handover.Prepare(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	name, err := s.d.stored.Add(ctx, archive.Path)
+	if err != nil {
+		return nil, err
+	}
+	return &cluster.BuildRequest{Source: name, Data: s.Handover.Request}, nil
+}
+
+// adopt returns the build that the session continues, or "". It cancels the other resumable builds of the app, which
+// nobody runs because the session has the app's turn.
+func (s *Session) adopt(ctx context.Context, start command.StartBuild) (cluster.BuildID, error) {
+	adopted := s.resumes
+	for b := range s.d.Store.State().Builds(s.App.Name) {
+		same := start.Resumable && s.Handover == nil && b.Request == nil && b.Commit == start.Commit && b.CreatedBy == s.d.By(ctx).Actor
+		switch {
+		case !b.Resumable || b.ID == adopted:
+		case same && adopted == "":
+			adopted = b.ID
+		default:
+			if err := s.d.endOrphan(ctx, b.ID, cluster.BuildCancelled, "a newer build has replaced it"); err != nil {
+				return "", err
+			}
+		}
+	}
+	return adopted, nil
+}
+
+// handedOver reports whether the session's work is ending because this server stops or no longer leads.
+func (s *Session) handedOver(ctx context.Context) bool {
+	cause := context.Cause(ctx)
+	return s.termEnded() || errors.Is(cause, ErrStopping) || errors.Is(cause, control.ErrNotLeading)
+}
+
+// Conclude must follow a build and its release, with their error. If the build is still resumable, it either leaves it
+// to the next leader and says so in its result, or ensures that no leader resumes it.
+func (s *Session) Conclude(ctx context.Context, failure error) error {
+	b, err := s.d.Store.State().Build(s.Result.Build)
+	if err != nil || !b.Resumable {
+		return failure
+	}
+	if failure == nil || !s.handedOver(ctx) {
+		ctx, cancel := control.CleanupContext(ctx)
+		defer cancel()
+		if failure != nil && (s.resumes != "" || !b.State.Ended()) { // only the record can tell the user
+			err = s.d.endOrphan(ctx, b.ID, cluster.BuildFailed, control.ErrorLine(failure))
+		} else {
+			_, err = s.d.Store.Propose(ctx, command.CloseBuild{By: control.Platform(), ID: b.ID})
+		}
+		if failure == nil || cluster.KindOf(err) != cluster.KindUnavailable {
+			return failure
+		}
+	}
+	e := cluster.Errorf(cluster.KindUnavailable, api.CodeBuildContinues, "the leader changed during build %s", b.ID).Wrap(failure)
+	if b.Request == nil {
+		return e.WithHint("repeat the command, which continues that build")
+	}
+	return e.Because("the next leader finishes it and deploys the result").
+		WithHint(fmt.Sprintf("follow it: paas builds log %s -a %s", b.ID, b.App))
+}
