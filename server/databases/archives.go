@@ -1,7 +1,6 @@
 package databases
 
 import (
-	"cmp"
 	"context"
 	"io"
 	"net/http"
@@ -72,9 +71,13 @@ func (a *Backups) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKee
 		return nil, err
 	}
 	a.mu.Lock()
-	k := cmp.Or(a.keepers[id], &archiveKeeper{scripts: a.scripts, id: id, replicator: replicator, failures: map[archive.Kind]error{},
-		gap: make(chan struct{}, 1)})
-	a.keepers[id] = k
+	_, term := a.CurrentTerm()
+	k := a.keepers[id]
+	if k == nil || k.term != term { // a request may have left it, and another leader may have added pieces since
+		k = &archiveKeeper{scripts: a.scripts, id: id, term: term, replicator: replicator, failures: map[archive.Kind]error{},
+			gap: make(chan struct{}, 1)}
+		a.keepers[id] = k
+	}
 	a.mu.Unlock()
 	k.listed.Do(func() { _ = k.replicator.Refresh(ctx) }) // the replicator keeps the failures, and lists again
 	return k, nil

@@ -52,6 +52,7 @@ type archiveKeeper struct {
 	id         cluster.ArchiveID
 	replicator *archive.Replicator
 	listed     sync.Once
+	term       <-chan struct{} // identifies the leader's term in which the pieces were listed
 	reading    atomic.Pointer[metric.SampleSet]
 	gap        chan struct{} // capacity 1: the log has a new gap
 	// databaseBehind is set if the database's clock was behind the archive when the last log piece was saved.

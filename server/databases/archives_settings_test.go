@@ -128,3 +128,20 @@ func TestRestoresAndClockCorrectionsDoNotShortenTheRetention(t *testing.T) {
 		}
 	})
 }
+
+func TestANewTermListsAnArchiveAgain(t *testing.T) {
+	p := controltest.New(t)
+	a := New(p, Config{Backups: archive.Folder{Dir: t.TempDir(), Temp: t.TempDir()}}).Backups()
+	keeper := func() *archiveKeeper {
+		k, err := a.keeper(t.Context(), "0123456789abcdef")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return k
+	}
+	first, again := keeper(), keeper()
+	defer p.BeginTerm(t.Context())()
+	if first != again || keeper() == first {
+		t.Error("the list of pieces does not last for exactly one term")
+	}
+}
