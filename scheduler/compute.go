@@ -47,6 +47,8 @@ type pass struct {
 	restless []restless
 	moving   map[int]int
 	plan     cluster.Plan
+	// destinations caches the results of destinationsIn.
+	destinations map[*zone]*destinations
 	// pins are the nodes that this plan gives to volumes without one.
 	pins map[*cluster.Volume]cluster.NodeID
 	// inputs records what the decisions about the current app depend on; nil outside of planApp.
@@ -58,6 +60,7 @@ func newPass(in Input, w *world) *pass {
 	return &pass{
 		state: in.State, fetched: in.Fetched, comparisons: in.Comparisons, now: in.Now, leading: in.LeadingSince, world: w,
 		acks: readAcks(w.routers, in.Routers), plan: cluster.Plan{Index: in.State.Index()}, moving: map[int]int{},
+		destinations: map[*zone]*destinations{},
 	}
 }
 

@@ -87,8 +87,13 @@ func (w *world) overfills(g *group, host int) bool {
 // choose returns the index of the best host for one more replica of g, or -1: filters, then the zone rule, then host
 // spread, then the fullest host that still has room. A host that is busy or in g.balking is the last resort.
 func (w *world) choose(g *group) int {
-	least := w.spreadFor(g).least()
-	return w.bestHost(g, func(zone string) bool { return !g.spread.refuses(zone, least) }, func(int) bool { return true })
+	best, least := -1, w.spreadFor(g).least()
+	for _, z := range w.zones {
+		if !g.spread.refuses(z.name, least) {
+			best = w.bestHost(z, g, best, func(int) bool { return true })
+		}
+	}
+	return best
 }
 
 // better reports whether host a suits g better than host b. The node ID breaks ties.

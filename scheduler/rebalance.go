@@ -130,8 +130,7 @@ func (p *pass) rebalance(x restless) {
 	if from == nil {
 		return
 	}
-	p.moving[to]++
-	p.world.take(g, to)
+	p.startMove(g, to)
 	p.plan.Place = append(p.plan.Place, cluster.Placement{
 		App: x.app.app.Name, Type: g.typ, Slot: from.a.Slot, Attempt: from.a.Attempt + 1, Release: x.app.target.Version,
 		Generation: g.generation, Node: p.world.hosts[to].node.ID, Moves: from.a.ID,
@@ -190,19 +189,16 @@ func (p *pass) target(g *group, inZone func(string) bool, suits func(host int) b
 		return -1
 	}
 	p.markVolatile() // the result depends on free capacity
-	var settles time.Time
-	best := p.world.bestHost(g, inZone, func(i int) bool {
-		if !suits(i) || p.moving[i] >= movesPerNode {
-			return false
+	best := -1
+	for _, z := range p.world.zones {
+		if inZone(z.name) {
+			best = p.world.bestHost(&p.destinationsIn(z).settled, g, best, suits)
 		}
-		if at := p.world.hosts[i].node.StateAt.Add(settleTime); at.After(p.now) {
-			settles = firstDeadline(settles, at)
-			return false
+	}
+	for _, z := range p.world.zones {
+		if best < 0 && inZone(z.name) {
+			p.awaitSettling(z, g, suits)
 		}
-		return true
-	})
-	if best < 0 {
-		p.wake(settles)
 	}
 	return best
 }

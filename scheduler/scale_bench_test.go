@@ -71,20 +71,34 @@ func BenchmarkScalePlanCold(b *testing.B) {
 	})
 }
 
+// withEmptyZone returns a cluster in which the replicas of the last zone run in the others.
+func withEmptyZone(size scale.Size) *cluster.State {
+	return scale.Change(scale.Settled(size), func(d *cluster.Draft) {
+		for n := scale.Zones - 1; n < size.Replicas(); n += scale.Zones {
+			found, _ := d.State().Allocation(scale.AllocationID(n))
+			a := *found
+			a.Node = scale.NodeID((n + scale.ReplicasPerApp + 1 + n/scale.Zones%4) % int(size))
+			d.PutAllocation(a)
+		}
+	})
+}
+
 // BenchmarkScalePlanZoneBack measures the first moves to a zone whose replicas all run elsewhere.
 func BenchmarkScalePlanZoneBack(b *testing.B) {
 	scale.Run(b, func(b *testing.B, size scale.Size) {
-		st := scale.Change(scale.Settled(size), func(d *cluster.Draft) {
-			for n := scale.Zones - 1; n < size.Replicas(); n += scale.Zones {
-				found, _ := d.State().Allocation(scale.AllocationID(n))
-				a := *found
-				a.Node = scale.NodeID((n + scale.ReplicasPerApp + 1 + n/scale.Zones%4) % int(size))
-				d.PutAllocation(a)
-			}
-		})
+		st := withEmptyZone(size)
 		if plan := measurePlan(b, st, st); len(plan.Place) < size.Apps()/2 {
 			b.Errorf("only %d moves", len(plan.Place))
 		}
+	})
+}
+
+func BenchmarkScalePlanZoneBackGrowth(b *testing.B) {
+	scale.Growth(b, func(size scale.Size) (prepare, op func()) {
+		var p Planner
+		in := scaleInput(withEmptyZone(size))
+		p.Plan(in)
+		return func() {}, func() { p.Plan(in) }
 	})
 }
 

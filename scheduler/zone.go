@@ -101,24 +101,18 @@ func searchNear(hosts []int, start int, match func(host int) bool) int {
 	return low + sort.Search(high-low, func(i int) bool { return match(hosts[low+i]) })
 }
 
-// bestHost returns the best host for one more replica of g, or -1. It considers the hosts that pass the filters and
-// that admit accepts, in the zones that inZone accepts. If it returns -1, admit has seen all of those.
-func (w *world) bestHost(g *group, inZone func(string) bool, admit func(host int) bool) int {
-	best := -1
-	for _, z := range w.zones {
-		if !inZone(z.name) {
+// bestHost returns the best host for one more replica of g. It considers best, which is -1 for none, and the hosts of z
+// that pass the filters and that admit accepts.
+func (w *world) bestHost(z *zone, g *group, best int, admit func(host int) bool) int {
+	for _, i := range w.withMemory(z, g.demand) {
+		if refused(&w.hosts[i], g.demand) != nil || !admit(i) {
 			continue
 		}
-		for _, i := range w.withMemory(z, g.demand) {
-			if refused(&w.hosts[i], g.demand) != nil || !admit(i) {
-				continue
-			}
-			if best < 0 || w.better(g, i, best) {
-				best = i
-			}
-			if id := w.hosts[i].node.ID; !g.hostsGuests && !g.balking[id] && !w.busy[id] && g.spread.onHost[i] == 0 {
-				break // only free capacity could make another host of z better, and the following ones have more
-			}
+		if best < 0 || w.better(g, i, best) {
+			best = i
+		}
+		if id := w.hosts[i].node.ID; !g.hostsGuests && !g.balking[id] && !w.busy[id] && g.spread.onHost[i] == 0 {
+			break // only free capacity could make another host of z better, and the following ones have more
 		}
 	}
 	return best
