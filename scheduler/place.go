@@ -47,6 +47,9 @@ func (p *pass) placeNeeds() {
 		if p.awaitsPlace(n) || p.makeRoom(n) {
 			continue
 		}
+		if n.cover == nil && !full {
+			p.stopSuperseded(n.group)
+		}
 		p.plan.Unplaced = append(p.plan.Unplaced, cluster.Unplaced{
 			App: n.app, Type: n.group.typ, Slot: n.slot, Reasons: reasons,
 		})

@@ -62,6 +62,30 @@ func (p *pass) makeRoom(n *need) bool {
 	return true
 }
 
+// stopSuperseded stops an old replica whose successor is ready, if old replicas hold the only room for an empty slot of
+// g. retireSurplus keeps it until that slot serves, so a scale-up during an update would wait forever. Even in another
+// zone it is in the way, because it uses up the surge.
+func (p *pass) stopSuperseded(g *group) {
+	if g.placed > 0 || g.ending() > 0 || slices.ContainsFunc(g.replicas, func(r *replica) bool { return r.sound() && !r.ready }) {
+		return
+	}
+	var next *replica
+	blocked := false
+	for _, r := range g.replicas {
+		if !r.present() || r.fresh || !p.fitsAfter(g, r) {
+			continue
+		}
+		blocks := !p.world.overfills(g, r.host)
+		blocked = blocked || blocks
+		if s := g.slot(r); s != nil && s.keeper != nil && (next == nil || blocks) {
+			next = r
+		}
+	}
+	if blocked && next != nil {
+		p.drain(next)
+	}
+}
+
 // ending counts the replicas that were ordered to stop and still hold their capacity.
 func (g *group) ending() int {
 	count := 0
