@@ -55,7 +55,8 @@ func (f *front) Run(ctx context.Context) error {
 	web := f.web
 	late, endLate := context.WithCancel(context.WithoutCancel(ctx))
 	defer endLate()
-	port := mesh.NewPort(mesh.PortConfig{Listener: f.listener, Node: f.node, Refused: f.book.IsRemoved, Logger: f.log, Protocols: f.protocols(late, web)})
+	port := mesh.NewPort(mesh.PortConfig{Listener: f.listener, Node: f.node, Refused: f.book.IsRemoved, Logger: f.log,
+		Protocols: f.protocols(late, web), Nodes: func() int { return f.Store.State().NodeCount() }})
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return f.serveHTTP(ctx, web) })
 	g.Go(func() error { return port.Accept(ctx) })

@@ -33,7 +33,7 @@ func BenchmarkScaleNewLeader(b *testing.B) {
 		cause := startBenchAgents(b, h, size)
 		h.start()
 		for _, event := range []string{eventElection, eventLostRelay, eventStall} {
-			took := cause(event)
+			took := cause(event).Took
 			_ = wait.Sleep(b.Context(), mesh.MaxRedialDelay+3*mesh.NodeLease)
 			if n := nodesEverDown(h, size); n > 0 {
 				b.Fatalf("%s: %d nodes were declared down; all had reconnected after %s", event, n, took)
@@ -42,6 +42,31 @@ func BenchmarkScaleNewLeader(b *testing.B) {
 		}
 		b.ReportMetric(0, "ns/op")
 	})
+}
+
+// BenchmarkScaleReconnect measures only the election of BenchmarkScaleNewLeader, with its costs.
+func BenchmarkScaleReconnect(b *testing.B) {
+	scale.Run(b, func(b *testing.B, size scale.Size) {
+		h := stoppedWith(b, scale.Settled(size))
+		cause := startBenchAgents(b, h, size)
+		h.start()
+		before := scale.CPUTime()
+		cost := cause(eventElection)
+		b.ReportMetric((scale.CPUTime() - before).Seconds(), "leader-cpu-s")
+		b.ReportMetric(cost.CPU.Seconds(), "agents-cpu-s")
+		b.ReportMetric(cost.Took.Seconds(), "s")
+		b.ReportMetric(float64(cost.Dials)/float64(size), "dials/node")
+		b.ReportMetric(0, "ns/op")
+		if n := nodesEverDown(h, size); n > 0 {
+			b.Errorf("%d nodes were declared down", n)
+		}
+	})
+}
+
+// reconnectCost is what the agents spend from an event until all nodes have their assignments again.
+type reconnectCost struct {
+	Took, CPU time.Duration
+	Dials     int64
 }
 
 const (
@@ -53,9 +78,8 @@ const (
 	eventStall     = "stall"
 )
 
-// startBenchAgents starts the agents' process. cause triggers an event, and returns the time until all nodes have
-// their assignments again.
-func startBenchAgents(b *testing.B, h *host, size scale.Size) (cause func(event string) time.Duration) {
+// startBenchAgents starts the agents' process. cause triggers an event, and waits for the reconnects.
+func startBenchAgents(b *testing.B, h *host, size scale.Size) (cause func(event string) reconnectCost) {
 	check := func(err error) {
 		b.Helper()
 		if err != nil {
@@ -82,13 +106,13 @@ func startBenchAgents(b *testing.B, h *host, size scale.Size) (cause func(event 
 	check(cmd.Start())
 	b.Cleanup(func() { _ = cmd.Wait() }) // the context kills it
 	requests, responses := json.NewEncoder(stdin), json.NewDecoder(stdout)
-	call := func(request any) (took time.Duration) {
+	call := func(request any) (cost reconnectCost) {
 		check(requests.Encode(request))
-		check(responses.Decode(&took))
-		return took
+		check(responses.Decode(&cost))
+		return cost
 	}
 	call(&benchAgents{Address: h.listen, Roster: roster, Nodes: int(size), Leader: os.Getpid()})
-	return func(event string) time.Duration { return call(event) }
+	return func(event string) reconnectCost { return call(event) }
 }
 
 // benchAgents are the sessions of many agents, with the timeouts and retries of package agent.
@@ -100,11 +124,12 @@ type benchAgents struct {
 
 	identities []*identity.Node
 	sessions   []atomic.Pointer[mesh.AgentSession] // by node; nil until it has its assignments
+	dials      atomic.Int64
 	// outage is held while agents have not noticed that their server is gone.
 	outage sync.RWMutex
 }
 
-// runBenchAgents reads a benchAgents and then events from stdin, and responds to each with a duration.
+// runBenchAgents reads a benchAgents and then events from stdin, and responds to each with a reconnectCost.
 func runBenchAgents(dir string) error {
 	requests, responses := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	var a benchAgents
@@ -119,15 +144,16 @@ func runBenchAgents(dir string) error {
 		}
 		a.identities = append(a.identities, n)
 	}
-	for start := time.Now(); ; {
+	for cost := (reconnectCost{}); ; {
 		var event string
-		if err := errors.Join(responses.Encode(time.Since(start)), requests.Decode(&event)); err != nil {
+		if err := errors.Join(responses.Encode(cost), requests.Decode(&event)); err != nil {
 			return err
 		}
-		start = time.Now()
+		start, cpu, dials := time.Now(), scale.CPUTime(), a.dials.Load()
 		if err := errors.Join(a.cause(context.Background(), event), a.awaitAll(context.Background())); err != nil {
 			return fmt.Errorf("%s: %w", event, err)
 		}
+		cost = reconnectCost{Took: time.Since(start), CPU: scale.CPUTime() - cpu, Dials: a.dials.Load() - dials}
 	}
 }
 
@@ -189,6 +215,7 @@ func (a *benchAgents) run(ctx context.Context, node int) {
 func (a *benchAgents) session(ctx context.Context, node int) time.Duration {
 	dialing, cancel := context.WithTimeout(ctx, mesh.DialTimeout(len(a.Roster.Members)))
 	defer cancel()
+	a.dials.Add(1)
 	conn, err := dialTLS(dialing, a.Address, a.identities[node].ClientConfig(mesh.ALPNSession))
 	if err != nil {
 		return 0

@@ -8,7 +8,7 @@ import (
 )
 
 // doorstep holds the connections that came in and have not shown who they are. Anybody
-// can open those and say nothing, so there are at most `handshakes` of them, and none
+// can open those and say nothing, so their number is limited, and none
 // ever keeps others waiting: one more takes the place of the oldest one of the address
 // that has the most. Who fills the doorstep crowds out itself. The zero doorstep is
 // empty; it is safe for concurrent use.
@@ -25,7 +25,7 @@ type caller struct {
 
 // enter lets conn onto the doorstep. Whoever has to make room for it is closed, which
 // ends its handshake.
-func (d *doorstep) enter(conn net.Conn) {
+func (d *doorstep) enter(conn net.Conn, limit int) {
 	next := caller{conn: conn}
 	if ap, err := netip.ParseAddrPort(conn.RemoteAddr().String()); err == nil {
 		next.from = ap.Addr().Unmap()
@@ -33,7 +33,7 @@ func (d *doorstep) enter(conn net.Conn) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.waiting = append(d.waiting, next)
-	if len(d.waiting) <= handshakes {
+	if len(d.waiting) <= limit {
 		return
 	}
 	i := crowding(d.waiting)
@@ -45,7 +45,9 @@ func (d *doorstep) enter(conn net.Conn) {
 func (d *doorstep) leave(conn net.Conn) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.waiting = slices.DeleteFunc(d.waiting, func(c caller) bool { return c.conn == conn })
+	if i := slices.IndexFunc(d.waiting, func(c caller) bool { return c.conn == conn }); i >= 0 {
+		d.waiting = slices.Delete(d.waiting, i, i+1)
+	}
 }
 
 // crowding is the index of the oldest caller of the address that has most of them; of

@@ -52,7 +52,9 @@ type PortConfig struct {
 	// Refused reports whether a node was removed from the cluster; nil refuses nobody.
 	Refused   func(cluster.NodeID) bool
 	Protocols []Protocol
-	Logger    *slog.Logger
+	// Nodes returns the size of the cluster, for the queue of new sessions; nil queues none.
+	Nodes  func() int
+	Logger *slog.Logger
 }
 
 // Port is the one port between hosts. It splits connections by the protocol that
@@ -60,9 +62,10 @@ type PortConfig struct {
 // certificates of hosts are judged.
 type Port struct {
 	PortConfig
-	log      *slog.Logger
-	conns    sync.WaitGroup
-	doorstep doorstep
+	log       *slog.Logger
+	conns     sync.WaitGroup
+	doorstep  doorstep
+	admission *admission
 
 	mu     sync.Mutex
 	served map[*tls.Conn]cluster.NodeID // who has a connection in Serve; guarded by mu
@@ -73,7 +76,7 @@ type Port struct {
 // NewPort makes a Port on a listener, which it owns once Accept is called.
 func NewPort(cfg PortConfig) *Port {
 	return &Port{PortConfig: cfg, log: cfg.Logger.With("component", "port"), served: map[*tls.Conn]cluster.NodeID{},
-		told: map[string]time.Time{}}
+		told: map[string]time.Time{}, admission: newAdmission()}
 }
 
 // Accept hands connections to their protocols until ctx ends, and closes the
@@ -81,9 +84,7 @@ func NewPort(cfg PortConfig) *Port {
 func (p *Port) Accept(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, func() { _ = p.Listener.Close() }) // Accept sees it
 	defer stop()
-	cfg := &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		return p.Node().ServerConfig(p.names()...), nil
-	}}
+	cfg := &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: p.configFor}
 	for {
 		conn, err := p.Listener.Accept()
 		if ctx.Err() != nil {
@@ -99,10 +100,11 @@ func (p *Port) Accept(ctx context.Context) error {
 			}
 			continue
 		}
-		p.doorstep.enter(conn)
+		p.doorstep.enter(conn, handshakes)
 		p.conns.Go(func() {
 			secure, err := handshake(ctx, tls.Server(conn, cfg))
 			p.doorstep.leave(conn)
+			p.admission.pending.leave(conn)
 			if err != nil {
 				p.log.Debug("handshake ended", "remote", conn.RemoteAddr().String(), "err", err)
 				_ = conn.Close() // it is no connection
@@ -137,6 +139,19 @@ func (p *Port) names() []string {
 		}
 	}
 	return all
+}
+
+// configFor runs before any cryptography of a handshake. If the cluster's nodes could overflow the doorstep, a session
+// waits here for its turn.
+func (p *Port) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+	session := slices.Contains(hello.SupportedProtos, ALPNSession) || slices.Contains(hello.SupportedProtos, ALPNRelay)
+	if session && p.Nodes != nil && p.Nodes() > handshakes {
+		p.doorstep.leave(hello.Conn)
+		if err := p.admission.await(hello.Context(), hello.Conn, p.Nodes()); err != nil {
+			return nil, err
+		}
+	}
+	return p.Node().ServerConfig(p.names()...), nil
 }
 
 func handshake(ctx context.Context, conn *tls.Conn) (*tls.Conn, error) {
