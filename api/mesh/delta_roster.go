@@ -69,13 +69,16 @@ func rosterDigest(r *cluster.Roster) []byte {
 	var b []byte
 	for i := range r.Members {
 		m := &r.Members[i]
-		b = b[:0]
 		for _, field := range [...]string{string(m.ID), m.Name, m.Zone, m.Address} {
 			b = append(binary.AppendUvarint(b, uint64(len(field))), field...)
 		}
 		b = strconv.AppendBool(strconv.AppendBool(b, m.Server), m.Router)
-		digest.Write(b)
+		if len(b) >= 16*sha256.BlockSize { // short writes are slow
+			digest.Write(b)
+			b = b[:0]
+		}
 	}
+	digest.Write(b)
 	return digest.Sum(nil)
 }
 

@@ -1,8 +1,11 @@
 package mesh
 
 import (
+	"encoding/binary"
 	"log/slog"
 	"net"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -42,4 +45,33 @@ func TestMuxEndsWithoutWaitingForTheConnection(t *testing.T) {
 			t.Error("the connection is still open")
 		}
 	})
+}
+
+// writeRecorder keeps each write.
+type writeRecorder struct {
+	net.Conn
+	writes []string
+}
+
+func (r *writeRecorder) Write(p []byte) (int, error) {
+	r.writes = append(r.writes, string(p))
+	return len(p), nil
+}
+
+func TestSmallFramesTakeOneWrite(t *testing.T) {
+	header := func(kind byte, length int) string {
+		return string(binary.BigEndian.AppendUint32([]byte{0, kind, 0, 0, 0, 0, 0, 1}, uint32(length)))
+	}
+	ping, empty, short := header(2, 7), header(muxTypeData, 0), header(muxTypeData, muxHeaderBytes)
+	long, body := header(muxTypeData, maxJoinedBytes+1), strings.Repeat("x", maxJoinedBytes+1)
+	var conn writeRecorder
+	j := frameJoiner{muxConn: muxConn{&conn}}
+	for _, p := range []string{ping, empty, short, short, long, body, ping} { // the first body looks like a header
+		if n, err := j.Write([]byte(p)); n != len(p) || err != nil {
+			t.Fatalf("wrote %d of %d bytes: %v", n, len(p), err)
+		}
+	}
+	if want := []string{ping, empty, short + short, long, body, ping}; !slices.Equal(conn.writes, want) {
+		t.Errorf("writes are %.30q, want %.30q", conn.writes, want)
+	}
 }

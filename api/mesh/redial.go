@@ -46,7 +46,13 @@ func Slack(nodes int) time.Duration {
 // server within half a lease.
 func DialTimeout(nodes int) time.Duration { return (NodeLease + Slack(nodes)) / 4 }
 
+// pingInterval is the time between an agent's pings: a quarter of the lease, in whole heartbeats. A ping and its
+// response cost the leader more than a heartbeat does.
+func pingInterval(nodes int) time.Duration {
+	return ((NodeLease + Slack(nodes)) / 4).Truncate(HeartbeatInterval)
+}
+
 // pingTimeout limits an agent's wait for the response to a ping. The rest of the lease is enough to dial another server.
 func pingTimeout(nodes int) time.Duration {
-	return NodeLease + Slack(nodes) - HeartbeatInterval - DialTimeout(nodes)
+	return NodeLease + Slack(nodes) - pingInterval(nodes) - DialTimeout(nodes)
 }

@@ -21,3 +21,11 @@ func TestRedialDelayGrowsWithFailuresAndNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestPingsSlowDownOnlyInLargeClusters(t *testing.T) {
+	for nodes, want := range map[int]string{3: "1s 2s", 1000: "1s 2.75s", 2500: "2s 4s", 5000: "3s 6s"} {
+		if got := fmt.Sprint(pingInterval(nodes), pingTimeout(nodes)); got != want {
+			t.Errorf("%d nodes: interval and timeout are %s, want %s", nodes, got, want)
+		}
+	}
+}

@@ -66,7 +66,7 @@ type AgentSession struct {
 func NewAgentSession(ctx context.Context, cfg SessionConfig) (*AgentSession, error) {
 	log := cfg.Logger.With("component", "session")
 	conn := &listeningConn{Conn: cfg.Conn}
-	mux, err := yamux.Client(muxConn{conn}, yamuxConfig(log))
+	mux, err := yamux.Client(&frameJoiner{muxConn: muxConn{conn}}, yamuxConfig(log))
 	if err != nil {
 		_ = cfg.Conn.Close()
 		return nil, fmt.Errorf("open session: %w", err)
@@ -100,10 +100,10 @@ func (s *AgentSession) countNodes(r *cluster.Roster) {
 	}
 }
 
-// tick returns a channel that receives when the next heartbeat is due. Pings share it, so that agent and server wake
-// once for both.
-func (s *AgentSession) tick() <-chan time.Time {
-	return time.After(HeartbeatInterval - time.Since(s.opened)%HeartbeatInterval)
+// tick returns a channel that receives at the next multiple of interval since the session opened. Pings thus coincide
+// with heartbeats, so that agent and server wake once for both.
+func (s *AgentSession) tick(interval time.Duration) <-chan time.Time {
+	return time.After(interval - time.Since(s.opened)%interval)
 }
 
 // keepAlive pings the server until the session ends, and ends it if a response is late. Unlike yamux's own keep-alive,
@@ -114,7 +114,7 @@ func (s *AgentSession) keepAlive() {
 		select {
 		case <-s.mux.CloseChan():
 			return
-		case <-s.tick():
+		case <-s.tick(pingInterval(int(s.nodes.Load()))):
 		}
 		timeout := time.AfterFunc(pingTimeout(int(s.nodes.Load())), func() {
 			s.log.Debug("ping timed out")
@@ -223,13 +223,13 @@ func (s *AgentSession) run(ctx context.Context, desired func(Desired)) error {
 
 // talk sends heartbeats, and reports as they come.
 func (s *AgentSession) talk(ctx context.Context) error {
-	for tick := s.tick(); ; {
+	for tick := s.tick(HeartbeatInterval); ; {
 		var err error
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-tick:
-			tick = s.tick()
+			tick = s.tick(HeartbeatInterval)
 			err = s.control.WriteMessage(ctx, heartbeatMessage(s.beat(), s.packer))
 		case <-s.wake:
 			err = s.flush(ctx)

@@ -91,7 +91,7 @@ func (s *SessionServer) Node(id cluster.NodeID) (NodeCalls, error) {
 func (s *SessionServer) Serve(ctx context.Context, conn net.Conn, from Peer) error {
 	node := from.ID
 	log := s.log.With("node", node)
-	mux, err := yamux.Server(muxConn{conn}, yamuxConfig(log))
+	mux, err := yamux.Server(&frameJoiner{muxConn: muxConn{conn}}, yamuxConfig(log))
 	if err != nil {
 		_ = conn.Close()
 		return fmt.Errorf("open session: %w", err)

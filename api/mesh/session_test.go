@@ -159,7 +159,7 @@ func TestSessionTimeoutsFollowTheClusterSize(t *testing.T) {
 				nodes.Store(int64(c.after))
 				w.setRoster(rosterWith(c.after))
 			}
-			time.Sleep(HeartbeatInterval)
+			time.Sleep(3 * HeartbeatInterval) // just after a ping at any size, which is the worst case
 			synctest.Wait()
 			cutAt := time.Now()
 			close(l.cable.cut)

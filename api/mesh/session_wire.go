@@ -1,7 +1,6 @@
 package mesh
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/binary"
@@ -25,6 +24,8 @@ const (
 	// which include up to cluster.MaxFileBytes for each release on the node.
 	maxMessage     = 16 << 20
 	maxAssignments = 256 << 20
+	// firstReadBytes is the most that is allocated for a message before its body arrives.
+	firstReadBytes = 16 << 10
 	// sessionOpening is how long Hello and Welcome may take.
 	sessionOpening = 10 * time.Second
 	// sessionCloseWait is how long a stream may stay half closed.
@@ -154,12 +155,15 @@ func readMessage(r io.Reader, limit int, v any) error {
 	if int64(size) > int64(limit) {
 		return fmt.Errorf("message of %d bytes is too large", size)
 	}
-	var body bytes.Buffer
-	if _, err := io.CopyN(&body, r, int64(size)); err != nil {
-		if errors.Is(err, io.EOF) {
-			return io.ErrUnexpectedEOF
+	var body []byte
+	for have := 0; have < int(size); have = len(body) {
+		body = append(body, make([]byte, min(int(size)-have, max(have, firstReadBytes)))...)
+		if _, err := io.ReadFull(r, body[have:]); err != nil {
+			if errors.Is(err, io.EOF) {
+				return io.ErrUnexpectedEOF
+			}
+			return err
 		}
-		return err
 	}
-	return Unmarshal(body.Bytes(), v)
+	return Unmarshal(body, v)
 }
