@@ -29,6 +29,7 @@ type pushCase struct {
 
 func pushCases() []pushCase {
 	const node, python = `CMD ["node", "index.js"]`, `CMD ["python3", "app.py"]`
+	const gunicorn = "gunicorn --no-control-socket app:app" // with the socket, a worker of version 25.1 may hang at its start
 	return []pushCase{
 		{name: "Node", image: "node:20-slim", tag: "node:98", main: "index.js", steps: "COPY . .\n" + node,
 			files: map[string]string{"package.json": `{"engines": {"node": "98"}}`},
@@ -42,8 +43,8 @@ func pushCases() []pushCase {
 			code: "import os, wsgiref.simple_server as w\ndef hello(env, start):\n    start('200 OK', [])\n    return [b'%s']\n" +
 				"w.make_server('', int(os.environ['PORT']), hello).serve_forever()\n"},
 		{name: "Flask", image: "paas-test/flask", tag: "python:3.97", main: "app.py",
-			steps: "COPY requirements.txt .\nRUN pip install -r requirements.txt\nCOPY . .\nCMD [\"gunicorn\", \"app:app\"]",
-			files: map[string]string{".python-version": "3.97", "requirements.txt": "Flask\ngunicorn\n", "Procfile": "web: gunicorn app:app\n"},
+			steps: "COPY requirements.txt .\nRUN pip install -r requirements.txt\nCOPY . .\nCMD exec " + gunicorn,
+			files: map[string]string{".python-version": "3.97", "requirements.txt": "Flask\ngunicorn\n", "Procfile": "web: " + gunicorn},
 			code:  "import flask\napp = flask.Flask(__name__)\napp.add_url_rule('/', view_func=lambda: '%s')\n"},
 	}
 }
@@ -115,7 +116,7 @@ func (c pushCase) timeDocker(h *host, dir, text string) time.Duration {
 	id := fixture.Docker(h.t, "run", "-d", "-e", "PORT=8080", tag)
 	defer fixture.Docker(h.t, "rm", "-f", id)
 	ip := fixture.Docker(h.t, "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", id)
-	took := firstResponse(h.t, http.DefaultClient, "http://"+ip+":8080/", text).Sub(began)
+	took := firstResponse(h.t, &http.Client{Timeout: 10 * time.Second}, "http://"+ip+":8080/", text).Sub(began)
 	h.t.Logf("Docker: built after %.2f s, live after %.2f s", built.Seconds(), took.Seconds())
 	return took
 }
