@@ -18,6 +18,7 @@ type idleWorker struct{ http.Handler }
 func (idleWorker) Run(context.Context) error { return nil }
 
 func TestOnlyServersReachTheBuildWorker(t *testing.T) {
+	const agentID cluster.NodeID = "00000000000000aa"
 	ca := identitytest.Authority(t, "test")
 	a := &Agent{config: Config{Worker: idleWorker{http.NotFoundHandler()}}, log: slog.New(slog.DiscardHandler)}
 	at := listenAsHost(t, identitytest.Node(t, ca, agentID, identity.RoleAgent), func(ctx context.Context, at net.Addr) []mesh.Protocol {
