@@ -10,24 +10,24 @@ import (
 )
 
 // The client sends its hello after 4 s, and the certificate never comes.
-func TestAHandshakesLimitExcludesItsWaitInTheQueue(t *testing.T) {
-	for queued, want := range map[time.Duration]time.Duration{0: 10 * time.Second, 15 * time.Second: 25 * time.Second, time.Hour: 30 * time.Second} {
+func TestHandshakesGetMoreTimeOnlyIfTheQueueWasFull(t *testing.T) {
+	for queued, want := range map[time.Duration]time.Duration{0: 10 * time.Second, 15 * time.Second: 30 * time.Second, time.Hour: 30 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
-			q := make(handshakeQueue, 1)
-			q <- struct{}{}
-			defer time.AfterFunc(4*time.Second+queued, func() { <-q }).Stop()
+			q := &handshakeQueue{slots: make(chan struct{}, 1)}
+			q.slots <- struct{}{}
+			defer time.AfterFunc(queued, func() { <-q.slots }).Stop()
 			near, far := net.Pipe()
 			defer near.Close()
 			time.AfterFunc(4*time.Second, func() { _ = tls.Client(far, &tls.Config{ServerName: "a.localhost"}).Handshake() })
 			config := &tls.Config{GetConfigForClient: q.wait, GetCertificate: func(h *tls.ClientHelloInfo) (*tls.Certificate, error) {
-				if len(q) > 0 {
+				if len(q.slots) > 0 {
 					t.Error("a handshake that waits for its certificate blocks the queue")
 				}
 				<-h.Context().Done()
 				return nil, io.EOF
 			}}
 			began := time.Now()
-			if err := handshakeWithin(t.Context(), tls.Server(near, config), 10*time.Second); err == nil || time.Since(began) != want {
+			if err := q.complete(t.Context(), tls.Server(near, config), 10*time.Second); err == nil || time.Since(began) != want {
 				t.Errorf("queued for %v: %v after %v, want an error after %v", queued, err, time.Since(began), want)
 			}
 		})

@@ -10,7 +10,7 @@ import (
 // Limits bounds what clients and replicas may do. Zero fields get the default
 // in brackets; none can be switched off.
 type Limits struct {
-	Handshake   time.Duration // TLS handshake, with a missing certificate's issue but without its wait in the queue (10 s)
+	Handshake   time.Duration // TLS handshake, a missing certificate's issue included (10 s; see handshakeStretch)
 	Header      time.Duration // request head, from the connection's or the request's first byte (10 s)
 	HeaderBytes int           // request head (32 KiB)
 	// InFlight is how many requests of one app may be in flight, including those that wait for a replica. Further ones

@@ -60,7 +60,7 @@ func (r *Router) serve(ctx context.Context, plain, secure net.Listener) error {
 // handshake is large and would stay with an idle connection, so another goroutine goes on after it.
 func (r *Router) acceptTLS(ctx context.Context, l net.Listener) error {
 	config := r.tlsConfig()
-	config.GetConfigForClient = newHandshakeQueue().wait
+	config.GetConfigForClient = r.handshakes.wait
 	var clients sync.WaitGroup
 	defer clients.Wait()
 	return r.accept(ctx, l, func(c net.Conn) { r.handshake(ctx, tls.Server(c, config), &clients) })
@@ -90,7 +90,7 @@ func (r *Router) accept(ctx context.Context, l net.Listener, serve func(net.Conn
 
 // handshake ends with the connection served by a goroutine of clients, or closed.
 func (r *Router) handshake(ctx context.Context, c *tls.Conn, clients *sync.WaitGroup) {
-	if err := handshakeWithin(ctx, c, r.limits.Handshake); err != nil {
+	if err := r.handshakes.complete(ctx, c, r.limits.Handshake); err != nil {
 		r.counters.handshakes.Add(1)
 		r.log.Debug("handshake failed", "remote", c.RemoteAddr().String(), "err", err)
 		_ = c.Close()

@@ -88,6 +88,7 @@ type Router struct {
 	active        sync.WaitGroup // connections of clients
 	replicas      *upstream.Set
 	clock         *socket.Sweeper
+	handshakes    *handshakeQueue
 	poller        socket.Poller
 	lend          wire.BufferPool
 	compressors   compressors
@@ -161,6 +162,7 @@ func newRouter(c Config) *Router {
 		displaced:  map[*appLoad]cluster.AppName{},
 		usage:      newTableUsage(),
 		clock:      socket.NewSweeper(),
+		handshakes: newHandshakeQueue(),
 		passwords:  identity.NewPasswords(),
 	}
 	r.replicas = upstream.NewSet(upstream.Config{
