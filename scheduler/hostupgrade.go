@@ -48,17 +48,18 @@ func NextUpgradeStep(st *cluster.State, version string, leader cluster.NodeID) U
 	if len(pending) == 0 {
 		return UpgradeStep{}
 	}
-	if reason := upgradeObstacle(st, pending[0].ID == leader); reason != "" {
+	next := pending[:1]
+	if !next[0].Server {
+		next = agentBatch(st, version, pending)
+	}
+	if reason := upgradeObstacle(st, next, leader); reason != "" {
 		return UpgradeStep{Wait: reason}
 	}
-	if pending[0].Server {
-		return UpgradeStep{Nodes: pending[:1]}
-	}
-	return UpgradeStep{Nodes: agentBatch(st, version, pending)}
+	return UpgradeStep{Nodes: next}
 }
 
-// upgradeObstacle returns why no node may restart, or "".
-func upgradeObstacle(st *cluster.State, leaderIsNext bool) string {
+// upgradeObstacle returns why the next nodes may not restart, or "".
+func upgradeObstacle(st *cluster.State, next []*cluster.Node, leader cluster.NodeID) string {
 	for n := range st.Nodes() {
 		switch {
 		case n.Server && n.State != cluster.NodeUp:
@@ -72,8 +73,13 @@ func upgradeObstacle(st *cluster.State, leaderIsNext bool) string {
 			return fmt.Sprintf("database %s is failing over", app.Name)
 		}
 		for b := range st.Builds(app.Name) {
-			if leaderIsNext && !b.State.Ended() {
+			if next[0].ID == leader && !b.State.Ended() {
 				return fmt.Sprintf("the leader is building %s", app.Name)
+			}
+			for _, x := range b.Builders {
+				if !b.State.Ended() && slices.ContainsFunc(next, func(n *cluster.Node) bool { return n.ID == x.Node }) {
+					return fmt.Sprintf("node %s is building %s", x.Name, app.Name)
+				}
 			}
 		}
 	}

@@ -57,6 +57,10 @@ func TestUpgradeOrder(t *testing.T) {
 		"database db is failing over": func(d *cluster.Draft, _ nodes) {
 			d.PutApp(cluster.App{Name: "db", Pair: &cluster.Pair{Phase: cluster.PairFencing}})
 		},
+		"s2 node s3 is building shop": func(d *cluster.Draft, n nodes) {
+			d.PutApp(cluster.App{Name: "shop"})
+			d.PutBuild(cluster.Build{ID: "b-1", App: "shop", State: cluster.BuildRunning, Builders: []cluster.Builder{{Node: n["s3"].ID, Name: "s3"}}})
+		},
 		"s2 s3 the leader is building shop": func(d *cluster.Draft, _ nodes) {
 			d.PutApp(cluster.App{Name: "shop"})
 			d.PutBuild(cluster.Build{ID: "b-1", App: "shop", State: cluster.BuildRunning})
