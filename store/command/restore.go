@@ -81,8 +81,9 @@ func withoutServers(s *cluster.State, node cluster.NodeID) *cluster.State {
 	}
 	for app := range s.Apps() {
 		for b := range s.Builds(app.Name) {
-			if !b.State.Ended() {
+			if !b.Settled() {
 				lost := *b
+				lost.Resumable, lost.Request = false, nil
 				lost.State, lost.FinishedAt, lost.Failure = cluster.BuildFailed, b.CreatedAt, "the server that ran the build was lost"
 				d.PutBuild(lost)
 			}

@@ -12,7 +12,7 @@ func TestRestoreLeavesLostServersBehind(t *testing.T) {
 	gone := *server
 	gone.Server = true
 	r.must(RegisterNode{By: by(20), Node: gone})
-	build := r.must(StartBuild{By: by(21), App: "blog", Node: nodeA}).Build
+	build := r.must(StartBuild{By: by(21), App: "blog", Node: nodeA, Resumable: true}).Build
 	s := withoutServers(r.state, "cccccccccccccccc")
 	if _, err := s.Node(nodeA); err == nil || !s.WasRemoved(nodeA) {
 		t.Error("the lost server may come back as who it was")
@@ -23,7 +23,7 @@ func TestRestoreLeavesLostServersBehind(t *testing.T) {
 	if _, err := s.Node(nodeB); err != nil {
 		t.Error("an agent was lost with the server")
 	}
-	if b, err := s.Build(build); err != nil || b.State != cluster.BuildFailed || b.Failure == "" {
+	if b, err := s.Build(build); err != nil || b.State != cluster.BuildFailed || b.Failure == "" || !b.Settled() {
 		t.Errorf("its build is %+v: %v", b, err)
 	}
 	if _, err := r.state.Node(nodeA); err != nil || s.Index() != r.state.Index() {
