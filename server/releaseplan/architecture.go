@@ -49,11 +49,40 @@ func BuildArchitectures(st *cluster.State, app *cluster.App, source detect.Setti
 	} else if declared != nil {
 		processes = declared.Processes
 	}
-	all, count := Architectures(st, app), nodesFor(st, processes)
-	if wanted := slices.DeleteFunc(slices.Clone(all), func(arch string) bool { return count[arch] == 0 }); len(wanted) > 0 {
-		return wanted
+	all, nodes, allowed := Architectures(st, app), nodesFor(st, nil), nodesFor(st, processes)
+	excluded := func(arch string) bool { return nodes[arch] > 0 && allowed[arch] == 0 } // a reserved node may have its volume
+	if wanted := slices.DeleteFunc(slices.Clone(all), excluded); len(wanted) > 0 {
+		all = wanted
 	}
-	return all
+	proven := slices.DeleteFunc(slices.Clone(all), func(arch string) bool { return needsConsent(st, app, arch) })
+	for t, p := range processes {
+		own := nodesFor(st, map[cluster.ProcessType]cluster.Process{t: p})
+		if len(own) > 0 && !slices.ContainsFunc(proven, func(arch string) bool { return own[arch] > 0 }) {
+			return all
+		}
+	}
+	return proven
+}
+
+// needsConsent reports whether an app with its own Dockerfile would gain an architecture for which no operator has chosen
+// a build node. A Dockerfile that copies a binary builds anywhere, so a running app could then fail on its next node.
+func needsConsent(st *cluster.State, app *cluster.App, arch string) bool {
+	app = cmp.Or(st.RootOf(app), app)
+	current := currentRelease(st, app)
+	if app.Current == 0 || current.Origin != nil && current.Origin.Method != string(detect.MethodDockerfile) {
+		return false
+	}
+	for r := range st.Releases(app.Name) {
+		if _, runs := r.ImageFor(arch); runs && r.State != cluster.ReleaseFailed {
+			return false
+		}
+	}
+	for n := range st.Nodes() {
+		if n.Arch == arch && n.IsBuildNode() {
+			return false
+		}
+	}
+	return true
 }
 
 // nodesFor counts the nodes on which one of the processes may run, by their architecture; nil is any process. A release

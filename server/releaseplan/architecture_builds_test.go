@@ -31,3 +31,21 @@ func TestASourceIsBuiltOnlyForNodesThatMayRunIt(t *testing.T) {
 		}
 	}
 }
+
+func TestARunningDockerfileGainsAnArchitectureOnlyOnRequest(t *testing.T) {
+	for _, c := range []struct{ method, label, constraint, want string }{
+		{"dockerfile", "", "zone!=x", "[amd64]"},
+		{"dockerfile", "on", "zone!=x", "[amd64 arm64]"},
+		{"dockerfile", "", "arch=arm64", "[arm64]"},
+		{"go", "", "zone!=x", "[amd64 arm64]"},
+	} {
+		snapshot := cluster.Snapshot{Settings: cluster.Settings{FeatureLevel: cluster.FeatureLevel},
+			Nodes:    []cluster.Node{{ID: "a", Apps: true, Arch: "amd64"}, {ID: "b", Apps: true, Arch: "arm64", Labels: map[string]string{"builds": c.label}}},
+			Apps:     []cluster.App{{Name: "blog", Current: 1}},
+			Releases: []cluster.Release{{App: "blog", Version: 1, Image: cluster.Image{Arch: "amd64"}, Origin: &cluster.Origin{Method: c.method}}}}
+		source, err := detect.Read(fstest.MapFS{"paas.toml": {Data: fmt.Appendf(nil, "[process.web]\nconstraints = [%q]\n", c.constraint)}})
+		if got := fmt.Sprint(BuildArchitectures(snapshot.State(), &snapshot.Apps[0], source, nil)); err != nil || got != c.want {
+			t.Errorf("%+v: got %s, %v", c, got, err)
+		}
+	}
+}
