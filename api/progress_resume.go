@@ -16,6 +16,9 @@ const CodeBuildContinues = "build_continues"
 // resumeTimeout limits how long a client looks for the next leader of a build.
 const resumeTimeout = time.Minute
 
+// abandonTimeout limits how long a user waits after Ctrl-C.
+const abandonTimeout = 2 * time.Second
+
 // progressOfBuild is like progress. If the request is interrupted after a resumable build has started, it calls follow,
 // which returns the error that it was given unless it knows better.
 func (c *Client) progressOfBuild(
@@ -51,7 +54,7 @@ func (c *Client) deploy(ctx context.Context, q rest.Request, report func(Progres
 		b, err := c.followBuild(ctx, res, report)
 		switch {
 		case ctx.Err() != nil:
-			return ctx.Err()
+			return c.abandonBuild(ctx, res)
 		case err != nil:
 			return interrupted
 		case b.State == cluster.BuildSucceeded:
@@ -63,6 +66,17 @@ func (c *Client) deploy(ctx context.Context, q rest.Request, report func(Progres
 		report(Progress{At: time.Now().UTC(), Kind: ProgressFailed, Error: e})
 		return e
 	})
+}
+
+// abandonBuild cancels a build whose client has stopped waiting, as the end of the first request would have.
+func (c *Client) abandonBuild(ctx context.Context, res *DeployResult) error {
+	cancelling, stop := context.WithTimeout(context.WithoutCancel(ctx), abandonTimeout)
+	defer stop()
+	if err := c.CancelBuild(cancelling, res.App, res.Build); err != nil {
+		return cluster.Conflict(CodeBuildContinues, "build %s was not cancelled, and may still be deployed", res.Build).
+			Because("%s", err).WithHint("check it: paas builds -a " + string(res.App))
+	}
+	return ctx.Err()
 }
 
 // repeatable is like progress for a request that its caller repeats after an error with CodeBuildContinues.

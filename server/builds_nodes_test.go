@@ -143,6 +143,12 @@ func TestADeploymentOutlivesItsLeaderAndItsNode(t *testing.T) {
 func TestTheNextLeaderDoesNotDeployWhatIsNoLongerWanted(t *testing.T) {
 	for name, withdraw := range map[string]func(b buildBed, token cluster.TokenID, hangUp func()) error{
 		"the client hangs up": func(_ buildBed, _ cluster.TokenID, hangUp func()) error { hangUp(); return nil },
+		"the client hangs up after a leader change": func(b buildBed, _ cluster.TokenID, hangUp func()) error {
+			b.stepDown()
+			passTime(time.Second)
+			hangUp()
+			return nil
+		},
 		"the token is revoked": func(b buildBed, token cluster.TokenID, _ func()) error {
 			return errorOf(b.group[0].server.Store.Propose(b.t.Context(), command.RevokeToken{By: control.Platform(), ID: token}))
 		},
