@@ -11,7 +11,7 @@ import (
 func (s *Server) composeBuilds(c Config) (*buildpool.Pool, *sourcestore.Store) {
 	checkRoom := s.fleet.Spaces().CheckRoom
 	limits := func() builder.Limits {
-		return settings.BuildLimits(c.BuildLimits, s.EffectiveSettings(s.Store.State()))
+		return settings.BuildLimits(builder.Limits{}, s.EffectiveSettings(s.Store.State()))
 	}
 	pool := buildpool.New(s.Plane, buildpool.Config{Images: s.images, Transport: s.peers.Transport(), CheckRoom: checkRoom,
 		Limits: limits, Network: c.BuildNetwork, TempDir: s.layout.tmp()})

@@ -26,6 +26,8 @@ const (
 	busyAge  = 15 * time.Minute
 	// trimInterval is the time between two removals of old images.
 	trimInterval = 10 * time.Minute
+	// trimTime is the time that trimming gets to free a full disk before builds are stopped.
+	trimTime = 8 * time.Second
 )
 
 // Standalone is a Worker with a builder of its own, for a node that is no server. Most nodes never build, so it opens
@@ -42,6 +44,7 @@ type Standalone struct {
 	limits  builder.Limits                // of the last order; guarded by mu
 	last    map[cluster.AppKey]builtImage // guarded by mu
 	spaces  []cluster.Space               // guarded by mu
+	roomAt  time.Time                     // when no disk was last full; guarded by mu
 }
 
 type builtImage struct {
@@ -131,16 +134,19 @@ func (s *Standalone) build(ctx context.Context, order Order) (*builder.Result, e
 	return result, err
 }
 
-// Measured takes the usage of the node's file systems. Builds end when one of them is full.
+// Measured takes the usage of the node's file systems. Builds end when one of them stays full.
 func (s *Standalone) Measured(spaces []cluster.Space) {
 	s.mu.Lock()
 	judged, changed := cluster.JudgeSpaces(s.spaces, spaces)
-	s.spaces = judged
+	if s.spaces = judged; worstLevel(judged) != cluster.SpaceFull {
+		s.roomAt = time.Now()
+	}
+	stillFull := time.Since(s.roomAt) > trimTime
 	s.mu.Unlock()
 	if changed {
 		wait.Notify(s.filled)
 	}
-	if worstLevel(judged) == cluster.SpaceFull {
+	if stillFull {
 		s.worker.Fail(source.DiskFull("cannot build", errors.New("builds require usage below 90%")))
 	}
 }
@@ -165,9 +171,9 @@ func (s *Standalone) trim(ctx context.Context, b *builder.Builder) {
 		err := b.Retain(ctx, keep)
 		switch pause = trimInterval; level {
 		case cluster.SpaceTight:
-			err = errors.Join(err, b.FreeEngine(ctx, nil, 24*time.Hour))
+			err = errors.Join(err, b.Trim(ctx), b.FreeEngine(ctx, nil, 24*time.Hour))
 		case cluster.SpaceFull: // the cache of a build that is just ending can only be removed afterwards
-			pause, err = time.Minute, errors.Join(err, b.FreeEngine(ctx, nil, 0))
+			pause, err = time.Minute, errors.Join(err, b.Trim(ctx), b.FreeEngine(ctx, nil, 0))
 		}
 		if err != nil && ctx.Err() == nil {
 			s.config.Logger.Warn("old images of builds were not removed; will retry", "err", err)

@@ -292,7 +292,8 @@ func (s agentSettings) newAgent(m *agent.Membership, version string, upgrader *u
 	if err != nil {
 		return nil, err
 	}
-	builds, err := worker.NewStandalone(builder.Config{Dir: workerDir(s.dir), Cluster: m.Cluster, Logger: logger})
+	builds, err := worker.NewStandalone(builder.Config{Dir: workerDir(s.dir), Cluster: m.Cluster,
+		Limits: shareOfBuilds(s.share), Logger: logger})
 	if err != nil {
 		return nil, err
 	}

@@ -139,7 +139,7 @@ func (m *Manager) request(ctx context.Context, method, node string) (*api.DiskUs
 		usage, err = m.local(ctx, method)
 	case !n.Server && method == http.MethodPost:
 		return nil, cluster.Conflict("disk", "nothing was deleted").
-			Because("%s is an agent, which has no build cache and deletes unused images automatically", n.Name).
+			Because("%s is an agent, which deletes its build cache and unused images automatically", n.Name).
 			WithHint("see what uses its disk by running this on the node: docker system df")
 	case !n.Server:
 		usage.Problem = "agents report only their file systems; for details, run this on the node: docker system df"
