@@ -74,23 +74,35 @@ func (p *Pool) runsOf(job Job) (runs []*run) {
 	return runs
 }
 
-// architectures returns those that can be built now. A new app starts with the leader's, which has always been the only one
-// that it must support.
+// architectures returns those to build. The first one is required. For a deployed app it is the one that its volume or its
+// replicas need, unless all nodes of that kind are down. For a new app it is preferably the leader's.
 func (p *Pool) architectures(st *cluster.State, job Job) []string {
-	for _, usable := range []func(*cluster.Node) bool{p.healthy, anyNode} {
-		archs := slices.DeleteFunc(slices.Clone(job.Request.Archs), func(arch string) bool {
-			return len(scheduler.BuildNodes(st, p.Self, arch, usable)) == 0
-		})
-		if self, err := st.Node(p.Self); err == nil && job.App.Current == 0 {
-			if i := slices.Index(archs, self.Arch); i > 0 {
-				archs[0], archs[i] = archs[i], archs[0]
-			}
-		}
-		if len(archs) > 0 {
-			return archs
+	wanted := job.Request.Archs
+	archs := slices.DeleteFunc(slices.Clone(wanted), func(arch string) bool {
+		needed := arch == wanted[0] && job.App.Current != 0 && hasLiveNode(st, arch)
+		return !needed && len(scheduler.BuildNodes(st, p.Self, arch, p.healthy)) == 0
+	})
+	if self, err := st.Node(p.Self); err == nil && job.App.Current == 0 {
+		if i := slices.Index(archs, self.Arch); i > 0 {
+			archs[0], archs[i] = archs[i], archs[0]
 		}
 	}
-	return []string{""} // the release explains that no node can run the image
+	switch {
+	case len(wanted) == 0 || st.Settings().FeatureLevel < cluster.LevelBuildNodes:
+		return []string{""}
+	case len(archs) == 0:
+		return wanted[:1]
+	}
+	return archs
+}
+
+func hasLiveNode(st *cluster.State, arch string) bool {
+	for n := range st.Nodes() {
+		if n.Arch == arch && n.Apps && n.State == cluster.NodeUp {
+			return true
+		}
+	}
+	return false
 }
 
 // currentImage returns the image of the app's current release for the architecture of r.

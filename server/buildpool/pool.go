@@ -71,6 +71,8 @@ type Job struct {
 	// HandedOver reports whether the next leader continues the job, so that its nodes must keep building when its context
 	// ends. It is nil if the job ends with this leader.
 	HandedOver func() bool
+	// Built is called with each image when this server has it, possibly by several goroutines.
+	Built func(cluster.Image)
 }
 
 // A Source is a tree that is packed when another node needs it. It is safe for concurrent use.

@@ -105,7 +105,8 @@ func (b *bed) addAgent(arch string, build buildFunc) {
 func (b *bed) job(req builder.Request) Job {
 	say := func(text string) { _, _ = fmt.Fprintln(&b.log, text) }
 	req.App, req.Dir, req.Log, req.Step, req.Warn = "blog", b.t.TempDir(), &b.log, say, say
-	return Job{ID: "b-1", App: b.Store.State().LookupApp("blog"), Request: req, Source: b.NewSource(req.Dir)}
+	return Job{ID: "b-1", App: b.Store.State().LookupApp("blog"), Request: req, Source: b.NewSource(req.Dir),
+		Built: func(cluster.Image) {}}
 }
 
 func (b *bed) wantOutput(lines ...string) {
@@ -241,4 +242,16 @@ func TestANewLeaderRejoinsOnlyABuildOfTheSameInputs(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestADeployedAppNeverLosesItsMainArchitecture(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBed(t)
+		b.register(cluster.Node{ID: "00000000000000ff", Name: "pi", Arch: "arm64", Labels: map[string]string{"builds": "off"}})
+		job := b.job(builder.Request{Archs: []string{"arm64", "amd64"}})
+		job.App = &cluster.App{Name: "blog", Current: 1}
+		if _, err := b.Build(t.Context(), job); !strings.Contains(fmt.Sprint(err), "no arm64 node can run the build") {
+			t.Errorf("got %v", err)
+		}
+	})
 }

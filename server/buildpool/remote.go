@@ -58,16 +58,23 @@ func (r *run) buildOn(ctx context.Context, node cluster.NodeID) (*builder.Result
 	if err != nil {
 		return nil, err
 	}
-	file, err := os.Open(a.source.Path)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
 	defer a.remove(ctx)
-	if err := a.worker.Start(ctx, a.id, a.order, file); err != nil {
+	if err = a.start(ctx); err != nil && wait.Sleep(ctx, time.Second) == nil { // an idle connection may have been closed
+		err = a.start(ctx)
+	}
+	if err != nil {
 		return nil, &nodeError{err: err}
 	}
 	return a.finish(ctx)
+}
+
+func (a *attempt) start(ctx context.Context) error {
+	file, err := os.Open(a.source.Path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	return a.worker.Start(ctx, a.id, a.order, file)
 }
 
 // rejoin follows the build that an earlier leader has started on a node.
@@ -100,7 +107,7 @@ func (a *attempt) finish(ctx context.Context) (*builder.Result, error) {
 	switch e := end.Error; {
 	case err != nil:
 		return nil, &nodeError{err, true}
-	case e != nil && a.node != a.Self && (e.Kind == cluster.KindUnavailable || e.Kind == cluster.KindUnplaceable): // its Docker or disk
+	case e != nil && a.node != a.Self && e.Kind == cluster.KindUnavailable: // its Docker
 		return nil, &nodeError{e, true}
 	case e != nil && e.Kind == cluster.KindInternal: // its text is for the server's log
 		return nil, fmt.Errorf("build on node %s: %s", a.node, e.Error())
@@ -119,7 +126,7 @@ func (a *attempt) finish(ctx context.Context) (*builder.Result, error) {
 	} else if err != nil {
 		return nil, &nodeError{err, true}
 	}
-	a.placeTests(&result, a.node)
+	a.accept(&result, a.node)
 	return &result, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"paas/builder"
@@ -143,9 +144,9 @@ func (r *run) candidates(st *cluster.State) ([]cluster.NodeID, error) {
 	if r.stuckSince.IsZero() {
 		r.stuckSince = time.Now()
 	}
-	const message = "no node can run the build"
+	kind := strings.TrimSpace(r.arch + " node")
 	if len(nodes(anyNode)) == 0 {
-		return nil, cluster.Errorf(cluster.KindUnplaceable, "build_nodes", message).
+		return nil, cluster.Errorf(cluster.KindUnplaceable, "build_nodes", "no %s can run the build", kind).
 			Because("each one has the label builds=off, is cordoned, or needs an upgrade").
 			WithHint("choose a node: paas nodes label NODE builds=on")
 	}
@@ -154,7 +155,7 @@ func (r *run) candidates(st *cluster.State) ([]cluster.NodeID, error) {
 		return r.healthy(n) && time.Since(r.failedAt[n.ID]) >= retryPause && r.failedAt[n.ID].Add(retryPause).Before(deadline)
 	})
 	if r.further || len(again) == 0 && time.Now().After(deadline) {
-		return nil, cluster.Errorf(cluster.KindUnavailable, "build_nodes", message).
+		return nil, cluster.Errorf(cluster.KindUnavailable, "build_nodes", "no %s can run the build", kind).
 			Because("%s", cmp.Or(r.lastFailure, "the nodes that allow builds are down, or their disks are full")).
 			WithHint("check them, and deploy again: paas nodes")
 	}
@@ -190,7 +191,7 @@ func (r *run) buildHere(ctx context.Context) (*builder.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.placeTests(result, r.Self)
+	r.accept(result, r.Self)
 	return result, nil
 }
 
@@ -203,13 +204,17 @@ func (r *run) requestFor(node cluster.NodeID) builder.Request {
 	return req
 }
 
-// placeTests sets the constraints of the test step.
-func (r *run) placeTests(result *builder.Result, builtOn cluster.NodeID) {
+// accept announces the images of a result, and sets the constraints of its test step.
+func (r *run) accept(result *builder.Result, builtOn cluster.NodeID) {
+	for _, image := range append([]cluster.Image{result.Image}, result.Variants...) {
+		r.job.Built(image)
+	}
 	st, test := r.Store.State(), result.Test
 	if test == nil {
 		return
 	}
 	if test.Image.Repository != "" {
+		r.job.Built(test.Image)
 		test.Process.Constraints = scheduler.TestOnAnyNode(st, builtOn, test.Image.Arch)
 	} else if test.Process.Constraints = scheduler.TestOnNode(st, builtOn); test.Process.Constraints == nil {
 		test.Process.Constraints = []cluster.Constraint{{Key: "name", Value: control.NodeName(st, builtOn)}} // no other has the image

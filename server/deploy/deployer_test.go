@@ -15,6 +15,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/builder"
+	"paas/builder/registry"
 	"paas/cluster"
 	"paas/scripts/fixture"
 	"paas/server/buildpool"
@@ -147,4 +148,39 @@ func TestHangUpAtTheStartOfABuildLeavesNoneBehind(t *testing.T) {
 			t.Errorf("build %s is %s", b.ID, b.State)
 		}
 	}
+}
+
+// renewedImages builds at once, and records when an image was last protected from garbage collection.
+type renewedImages struct {
+	Images
+	at atomic.Int64
+}
+
+func (*renewedImages) Build(context.Context, builder.Request) (*builder.Result, error) {
+	return &builder.Result{Image: cluster.Image{Repository: "apps/blog", Digest: "sha256:" + strings.Repeat("a", 64)}}, nil
+}
+
+func (r *renewedImages) Ensure(context.Context, cluster.Image) error {
+	r.at.Store(time.Now().Unix())
+	return nil
+}
+
+func TestASessionKeepsItsImagesUntilItEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, images := controltest.New(t), &renewedImages{}
+		controltest.CreateApp(t, p, "blog")
+		d := newTestDeployer(t, p, nil)
+		d.images, d.pool = images, buildpool.New(p, buildpool.Config{Images: images})
+		s, err := d.Begin(t.Context(), control.NewReport(nil), "blog")
+		if err == nil {
+			_, err = s.Build(t.Context(), builder.Request{Image: "blog"}, Tests{})
+		}
+		for _, want := range []bool{true, false} {
+			time.Sleep(2 * registry.GracePeriod)
+			if kept := time.Since(time.Unix(images.at.Load(), 0)) < registry.GracePeriod; err != nil || kept != want {
+				t.Fatalf("the image is kept: %v, want %v; %v", kept, want, err)
+			}
+			s.End()
+		}
+	})
 }

@@ -11,6 +11,7 @@ import (
 	"paas/server/buildpool"
 	"paas/server/control"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // A Handover lets the next leader finish a deployment without its client.
@@ -121,17 +122,17 @@ func (s *Session) Conclude(ctx context.Context, failure error) error {
 	if err != nil || !b.Resumable {
 		return failure
 	}
-	if failure == nil || !s.handedOver(ctx) {
-		ctx, cancel := control.CleanupContext(ctx)
-		defer cancel()
-		if failure != nil && (s.resumes != "" || !b.State.Ended()) { // only the record can tell the user
-			err = s.d.endOrphan(ctx, b.ID, cluster.BuildFailed, control.ErrorLine(failure))
-		} else {
-			_, err = s.d.Store.Propose(ctx, command.CloseBuild{By: control.Platform(), ID: b.ID})
+	// A transfer of leadership refuses proposals, but may fail, and then there is no next leader.
+	for range wait.Attempts(context.WithoutCancel(ctx)) {
+		if s.handedOver(ctx) || s.d.TermEnded(context.WithoutCancel(ctx)) {
+			break
 		}
-		if failure == nil || cluster.KindOf(err) != cluster.KindUnavailable {
+		if cluster.KindOf(s.settle(ctx, b, failure)) != cluster.KindUnavailable {
 			return failure
 		}
+	}
+	if failure == nil {
+		return nil
 	}
 	e := cluster.Errorf(cluster.KindUnavailable, api.CodeBuildContinues, "the leader changed during build %s", b.ID).Wrap(failure)
 	if b.Request == nil {
@@ -139,4 +140,14 @@ func (s *Session) Conclude(ctx context.Context, failure error) error {
 	}
 	return e.Because("the next leader finishes it and deploys the result").
 		WithHint(fmt.Sprintf("follow it: paas builds log %s -a %s", b.ID, b.App))
+}
+
+func (s *Session) settle(ctx context.Context, b *cluster.Build, failure error) error {
+	ctx, cancel := control.CleanupContext(ctx)
+	defer cancel()
+	if failure != nil && (s.resumes != "" || !b.State.Ended()) { // only the record can tell the user
+		return s.d.endOrphan(ctx, b.ID, cluster.BuildFailed, control.ErrorLine(failure))
+	}
+	_, err := s.d.Store.Propose(ctx, command.CloseBuild{By: control.Platform(), ID: b.ID})
+	return err
 }

@@ -115,6 +115,7 @@ func (d *Deployer) resume(ctx context.Context, o orphan, resume ResumeFunc) (err
 	if err != nil {
 		return err
 	}
+	defer s.End()
 	if b, _ := d.Store.State().Build(o.ID); b == nil || b.Settled() {
 		return nil
 	}

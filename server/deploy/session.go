@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"sync"
+	"time"
 
 	"paas/api"
+	"paas/builder/registry"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/releaseplan"
@@ -28,6 +30,7 @@ type Session struct {
 	term    <-chan struct{} // closed when the term ends in which the session began
 	resumes cluster.BuildID // the build of an earlier leader for which the session was made
 	leave   func()
+	done    chan struct{} // closed by End
 }
 
 // Begin waits for the app's turn. The caller must call End.
@@ -54,8 +57,9 @@ func (d *Deployer) newSession(ctx context.Context, r *control.Report, name clust
 		leave()
 		return nil, err
 	}
+	done := make(chan struct{})
 	return &Session{App: app, Report: r, Result: &api.DeployResult{App: name, URL: d.AppURL(st, name)}, d: d,
-		term: ended, leave: sync.OnceFunc(leave)}, nil
+		term: ended, done: done, leave: sync.OnceFunc(func() { close(done); leave() })}, nil
 }
 
 func (s *Session) termEnded() bool {
@@ -70,13 +74,35 @@ func (s *Session) termEnded() bool {
 // End gives up the app's turn. Further calls do nothing.
 func (s *Session) End() { s.leave() }
 
-// Replicate makes the images of an artifact durable. It must precede Release. No release names them until then, but the
-// builder keeps what it has just built.
+// keeper returns a function that protects an image from garbage collection until the session or ctx ends. No release names
+// it yet, and the tests or another architecture may outlast the registry's grace period.
+func (s *Session) keeper(ctx context.Context) func(cluster.Image) {
+	renew := func(image cluster.Image) {
+		for {
+			select {
+			case <-time.After(registry.GracePeriod / 3):
+				_ = s.d.images.Ensure(ctx, image) // Replicate reports a missing image
+			case <-s.done:
+				return
+			case <-ctx.Done():
+				return
+			}
+		}
+	}
+	return func(image cluster.Image) { go renew(image) }
+}
+
+// Replicate makes the images of an artifact durable. It must precede Release.
 func (s *Session) Replicate(ctx context.Context, a *releaseplan.Artifact) error {
 	if s.DryRun {
 		return nil
 	}
 	for _, image := range append([]cluster.Image{a.Image}, a.Variants...) {
+		if image.Repository != "" {
+			if err := s.d.images.Ensure(ctx, image); err != nil {
+				return cmp.Or(context.Cause(ctx), err)
+			}
+		}
 		if err := cmp.Or(context.Cause(ctx), s.d.copies.spread(ctx, s.Report, image)); err != nil {
 			return err
 		}

@@ -18,6 +18,7 @@ import (
 	"paas/cluster/logline"
 	"paas/server/buildpool"
 	"paas/server/control"
+	"paas/store/command"
 )
 
 // CodeTestsFailed is the error code of a test command that fails or times out.
@@ -46,6 +47,13 @@ func (d *Deployer) buildAndTest(ctx context.Context, job buildpool.Job, test Tes
 	made, err := d.buildAndTestOnce(ctx, job, test)
 	if errors.Is(err, errTestNodeLost) && d.Store.State().NodeCount() > 1 && (job.HandedOver == nil || !job.HandedOver()) {
 		job.Request.Warn(errTestNodeLost.Error() + "; the build starts again")
+		for _, app := range d.Store.State().Children(job.App.Name) {
+			if app.Child.Build == job.ID { // the next test app needs the room of its databases
+				if _, err := d.Store.Propose(ctx, command.DestroyApp{By: control.Platform(), Name: app.Name}); err != nil {
+					return nil, err
+				}
+			}
+		}
 		return d.buildAndTestOnce(ctx, job, test)
 	}
 	return made, err
@@ -111,7 +119,7 @@ func (d *Deployer) runTests(
 	case limited.Err() != nil:
 		return failed.Because("they timed out after %s", format.Duration(timeout)).
 			WithHint("raise timeout under [test] in paas.toml" + skip)
-	case cluster.KindOf(err) == cluster.KindUnavailable:
+	case cluster.KindOf(err) == cluster.KindUnavailable, err != nil && !hasNodeFor(d.Store.State(), test.Process):
 		return testsDidNotRun(errors.Join(err, errTestNodeLost))
 	case err != nil:
 		return testsDidNotRun(err)
@@ -122,6 +130,15 @@ func (d *Deployer) runTests(
 		return failed.Because("the command exited with code %d", code).WithHint("see their output above, and fix them" + skip)
 	}
 	return nil
+}
+
+func hasNodeFor(st *cluster.State, p cluster.Process) bool {
+	for n := range st.Nodes() {
+		if n.Schedulable() && p.RefusedBy(n) == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // testsDidNotRun turns an error that prevented the tests into a failure of the build.
