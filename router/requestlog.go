@@ -41,12 +41,6 @@ func (l *requestLog) add(ex *exchange, method, path []byte) {
 		return
 	}
 	l.spent = l.spent.Add(time.Second / maxRequestLines)
-	if l.left > 0 && now.Sub(l.noticed) >= time.Second {
-		text := "… " + strconv.Itoa(l.left) + " requests not logged: more than " + strconv.Itoa(maxRequestLines) + " per second"
-		l.lines = append(l.lines, logline.Entry{At: now.UnixNano(), Text: text,
-			Fields: []string{"level", "warn", "left_out", strconv.Itoa(l.left)}})
-		l.left, l.noticed = 0, now
-	}
 	l.lines = append(l.lines, lineOf(ex, string(method), path, now))
 }
 
@@ -90,9 +84,16 @@ func milliseconds(d time.Duration) string {
 	return strconv.FormatFloat(float64(d)/float64(time.Millisecond), 'f', 1, 64)
 }
 
+// take empties the buffer. At most once per second, it adds the number of dropped requests.
 func (l *requestLog) take() []logline.Entry {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if now := time.Now(); l.left > 0 && now.Sub(l.noticed) >= time.Second {
+		text := "… " + strconv.Itoa(l.left) + " requests not logged: more than " + strconv.Itoa(maxRequestLines) + " per second"
+		l.lines = append(l.lines, logline.Entry{At: now.UnixNano(), Text: text,
+			Fields: []string{"level", "warn", "left_out", strconv.Itoa(l.left)}})
+		l.left, l.noticed = 0, now
+	}
 	out := l.lines
 	l.lines = nil
 	return out

@@ -39,5 +39,11 @@ func TestRequestsBeyondTheLogsRateAreSampledEvenlyAndCounted(t *testing.T) {
 		if send(1, time.Second); missing != 0 || notices != 3 {
 			t.Errorf("%d requests are in no line, and there are %d notices in 3 s", missing, notices)
 		}
+		send(1500, 0)
+		send(1500, 0)
+		time.Sleep(time.Second)
+		if send(0, 0); missing != 0 {
+			t.Errorf("%d requests of the last burst are in no line", missing)
+		}
 	})
 }
