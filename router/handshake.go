@@ -22,18 +22,22 @@ type handshakeQueue struct {
 	delayed atomic.Uint64 // counts the handshakes that found no free slot
 }
 
+// gotHelloKey is the context key of an *atomic.Bool that wait sets for complete.
+type gotHelloKey struct{}
+
 func newHandshakeQueue() *handshakeQueue {
 	return &handshakeQueue{slots: make(chan struct{}, handshakesPerCPU*runtime.GOMAXPROCS(0))}
 }
 
 // complete runs a handshake within limit. An overloaded router allows more time, because it cannot tell a slow client
-// from its own delays.
+// from its own delays. A client that has sent no hello was not delayed by the queue.
 func (q *handshakeQueue) complete(ctx context.Context, c *tls.Conn, limit time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, handshakeStretch*limit)
+	var gotHello atomic.Bool
+	ctx, cancel := context.WithTimeout(context.WithValue(ctx, gotHelloKey{}, &gotHello), handshakeStretch*limit)
 	defer cancel()
 	before := q.delayed.Load()
 	defer time.AfterFunc(limit, func() {
-		if q.delayed.Load() == before {
+		if !gotHello.Load() || q.delayed.Load() == before {
 			cancel()
 		}
 	}).Stop()
@@ -44,6 +48,9 @@ func (q *handshakeQueue) complete(ctx context.Context, c *tls.Conn, limit time.D
 // slow client nor a missing certificate can block the queue.
 func (q *handshakeQueue) wait(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	ctx := hello.Context()
+	if gotHello, ok := ctx.Value(gotHelloKey{}).(*atomic.Bool); ok {
+		gotHello.Store(true)
+	}
 	if len(q.slots) == cap(q.slots) {
 		q.delayed.Add(1)
 	}

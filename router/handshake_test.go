@@ -33,3 +33,20 @@ func TestHandshakesGetMoreTimeOnlyIfTheQueueWasFull(t *testing.T) {
 		})
 	}
 }
+
+func TestASilentClientGetsNoMoreTimeFromAFullQueue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var q handshakeQueue
+		time.AfterFunc(time.Second, func() { q.delayed.Add(1) })
+		near, _ := net.Pipe()
+		began := time.Now()
+		if err := handshakeThrough(t, &q, near); err == nil || time.Since(began) != 10*time.Second {
+			t.Errorf("%v after %v, want an error after 10 s", err, time.Since(began))
+		}
+	})
+}
+
+func handshakeThrough(t *testing.T, q *handshakeQueue, c net.Conn) error {
+	defer c.Close()
+	return q.complete(t.Context(), tls.Server(c, &tls.Config{GetConfigForClient: q.wait}), 10*time.Second)
+}
