@@ -3,9 +3,12 @@ package router
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"runtime"
 	"sync/atomic"
 	"time"
+
+	"paas/router/socket"
 )
 
 const (
@@ -15,18 +18,25 @@ const (
 	handshakeStretch = 3
 )
 
+var (
+	errHandshakeQueueFull = errors.New("too many handshakes are waiting")
+	errHandshakeAbandoned = errors.New("the client left during the handshake")
+)
+
 // handshakeQueue starts the key exchanges of new connections in order, a few at a time. Otherwise thousands of them
 // would stand between the processors and every other goroutine: requests, health checks and the node's heartbeats.
 type handshakeQueue struct {
 	slots   chan struct{}
+	limit   int64 // of waiting
+	waiting atomic.Int64
 	delayed atomic.Uint64 // counts the handshakes that found no free slot
 }
 
 // gotHelloKey is the context key of an *atomic.Bool that wait sets for complete.
 type gotHelloKey struct{}
 
-func newHandshakeQueue() *handshakeQueue {
-	return &handshakeQueue{slots: make(chan struct{}, handshakesPerCPU*runtime.GOMAXPROCS(0))}
+func newHandshakeQueue(limit int) *handshakeQueue {
+	return &handshakeQueue{limit: int64(limit), slots: make(chan struct{}, handshakesPerCPU*runtime.GOMAXPROCS(0))}
 }
 
 // complete runs a handshake within limit. An overloaded router allows more time, because it cannot tell a slow client
@@ -51,6 +61,10 @@ func (q *handshakeQueue) wait(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	if gotHello, ok := ctx.Value(gotHelloKey{}).(*atomic.Bool); ok {
 		gotHello.Store(true)
 	}
+	defer q.waiting.Add(-1)
+	if q.waiting.Add(1) > q.limit {
+		return nil, errHandshakeQueueFull
+	}
 	if len(q.slots) == cap(q.slots) {
 		q.delayed.Add(1)
 	}
@@ -58,6 +72,9 @@ func (q *handshakeQueue) wait(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	case q.slots <- struct{}{}:
 		runtime.Gosched()
 		<-q.slots
+		if socket.HungUp(hello.Conn) {
+			return nil, errHandshakeAbandoned
+		}
 		return nil, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()

@@ -19,6 +19,8 @@ type Limits struct {
 	// Connections limits the WebSockets and event streams of all apps (8,192), and AppConnections those of an app without
 	// a limit of its own (4,096; see LimitsFor).
 	Connections, AppConnections int
+	// QueuedHandshakes is how many TLS handshakes may wait for a processor. Further ones fail (8,192; see LimitsFor).
+	QueuedHandshakes int
 	// KeepAlive closes client connections that carry no request (60 s).
 	KeepAlive time.Duration
 	// Connect bounds one dial to a replica (3 s: two SYNs are lost before it ends).
@@ -64,11 +66,12 @@ func InFlightFor(memoryBytes int64) int {
 
 // LimitsFor returns the limits for a host's memory and the process's limit of open files. Long-lived connections get a
 // quarter of the memory, and 7/8 of the files at two each. One app leaves a part of both to the others, and stays well
-// below the 28,232 local ports from which Linux connects to one replica.
+// below the 28,232 local ports from which Linux connects to one replica. Queued handshakes get an eighth of the memory,
+// each counted like a request.
 func LimitsFor(memoryBytes int64, openFiles uint64) Limits {
 	byMemory, byFiles := max(512, memoryBytes/4/perRequest), int64(min(openFiles, 1<<30)*7/16)
 	return Limits{InFlight: InFlightFor(memoryBytes), Connections: int(min(byMemory, byFiles)),
-		AppConnections: int(min(byMemory/2, byFiles*15/16, 20_000))}
+		AppConnections: int(min(byMemory/2, byFiles*15/16, 20_000)), QueuedHandshakes: int(byMemory / 2)}
 }
 
 // minProgress is what an unanswered request must bring per Limits.Idle while more than
@@ -79,21 +82,22 @@ const minProgress = 1024
 // WithDefaults returns l with a default for each zero field.
 func (l Limits) WithDefaults() Limits {
 	return Limits{
-		Handshake:      cmp.Or(l.Handshake, 10*time.Second),
-		Header:         cmp.Or(l.Header, 10*time.Second),
-		HeaderBytes:    cmp.Or(l.HeaderBytes, 32<<10),
-		InFlight:       cmp.Or(l.InFlight, 4096),
-		Connections:    cmp.Or(l.Connections, 8192),
-		AppConnections: cmp.Or(l.AppConnections, 4096),
-		KeepAlive:      cmp.Or(l.KeepAlive, 60*time.Second),
-		Connect:        cmp.Or(l.Connect, 3*time.Second),
-		Reach:          cmp.Or(l.Reach, 1500*time.Millisecond),
-		FirstByte:      cmp.Or(l.FirstByte, cluster.DefaultTimeout),
-		Wake:           cmp.Or(l.Wake, 30*time.Second),
-		Slot:           cmp.Or(l.Slot, 15*time.Second),
-		Silence:        cmp.Or(l.Silence, time.Second),
-		Idle:           cmp.Or(l.Idle, cluster.DefaultIdleTimeout),
-		UpstreamIdle:   cmp.Or(l.UpstreamIdle, 1500*time.Millisecond),
-		Shutdown:       cmp.Or(l.Shutdown, 10*time.Second),
+		Handshake:        cmp.Or(l.Handshake, 10*time.Second),
+		Header:           cmp.Or(l.Header, 10*time.Second),
+		HeaderBytes:      cmp.Or(l.HeaderBytes, 32<<10),
+		InFlight:         cmp.Or(l.InFlight, 4096),
+		Connections:      cmp.Or(l.Connections, 8192),
+		AppConnections:   cmp.Or(l.AppConnections, 4096),
+		QueuedHandshakes: cmp.Or(l.QueuedHandshakes, 8192),
+		KeepAlive:        cmp.Or(l.KeepAlive, 60*time.Second),
+		Connect:          cmp.Or(l.Connect, 3*time.Second),
+		Reach:            cmp.Or(l.Reach, 1500*time.Millisecond),
+		FirstByte:        cmp.Or(l.FirstByte, cluster.DefaultTimeout),
+		Wake:             cmp.Or(l.Wake, 30*time.Second),
+		Slot:             cmp.Or(l.Slot, 15*time.Second),
+		Silence:          cmp.Or(l.Silence, time.Second),
+		Idle:             cmp.Or(l.Idle, cluster.DefaultIdleTimeout),
+		UpstreamIdle:     cmp.Or(l.UpstreamIdle, 1500*time.Millisecond),
+		Shutdown:         cmp.Or(l.Shutdown, 10*time.Second),
 	}
 }

@@ -162,7 +162,7 @@ func newRouter(c Config) *Router {
 		displaced:  map[*appLoad]cluster.AppName{},
 		usage:      newTableUsage(),
 		clock:      socket.NewSweeper(),
-		handshakes: newHandshakeQueue(),
+		handshakes: newHandshakeQueue(c.Limits.WithDefaults().QueuedHandshakes),
 		passwords:  identity.NewPasswords(),
 	}
 	r.replicas = upstream.NewSet(upstream.Config{

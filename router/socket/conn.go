@@ -10,6 +10,8 @@ import (
 	"time"
 	"unsafe"
 
+	"golang.org/x/sys/unix"
+
 	"paas/router/wire"
 )
 
@@ -214,6 +216,19 @@ func FD(c net.Conn) int {
 		}
 	}
 	return fd
+}
+
+// HungUp reports whether the peer has closed or reset the socket under c, even if data is still unread.
+func HungUp(c net.Conn) (gone bool) {
+	if s := tcpConn(c); s != nil {
+		if raw, err := s.SyscallConn(); err == nil {
+			_ = raw.Control(func(fd uintptr) {
+				n, _ := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0)
+				gone = n > 0
+			})
+		}
+	}
+	return gone
 }
 
 // tcpConn unwraps TLS and other layers and returns the TCP connection, or nil.
