@@ -65,6 +65,8 @@ func (t *tunnel) start() {
 func (t *tunnel) Interrupt() {
 	t.up.from.Interrupt()
 	t.down.from.Interrupt()
+	socket.StopWrites(t.up.to)
+	socket.StopWrites(t.down.to)
 }
 
 // run copies until the source is quiet or has ended.

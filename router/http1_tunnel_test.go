@@ -89,6 +89,18 @@ func TestShutdownEndsAQuietTunnel(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	client, replica := quietTunnel(t, r, "")
 	_ = r.stop()
-	wantEnd(t, client)
+	wantEnd(t, client.NetConn()) // without a close_notify, which could block
 	wantEnd(t, replica)
+}
+
+func TestAResetEndsBothDirectionsOfAQuietTunnel(t *testing.T) {
+	for side := range 2 {
+		r := start(t, certstest.NewStore(t), nil)
+		client, replica := quietTunnel(t, r, "")
+		ends := []net.Conn{client.NetConn(), replica}
+		_ = ends[side].(*net.TCPConn).SetLinger(0)
+		_ = ends[side].Close()
+		r.rest(t)
+		wantEnd(t, ends[1-side])
+	}
 }

@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 
-	"paas/router/socket"
 	"paas/router/upstream"
 	"paas/router/wire"
 )
@@ -69,7 +68,7 @@ func (b *upgradedBody) end([]byte) error {
 }
 
 // pump passes data from a connection to send until it ends. A quiet connection holds only a small buffer; a large one
-// is borrowed during bursts. It returns socket.ErrQuiet, or the error of send.
+// is borrowed during bursts. It returns nil at EOF, and otherwise the error of the read or of send.
 func (r *Router) pump(send func([]byte) error, from io.Reader) error {
 	var first [512]byte
 	p := first[:]
@@ -81,11 +80,11 @@ func (r *Router) pump(send func([]byte) error, from io.Reader) error {
 				return err
 			}
 		}
-		if errors.Is(err, socket.ErrQuiet) {
-			return err
+		if errors.Is(err, io.EOF) {
+			return nil
 		}
 		if err != nil {
-			return nil
+			return err
 		}
 		switch full := n == len(p); {
 		case full && len(p) == len(first):

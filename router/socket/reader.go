@@ -129,3 +129,11 @@ func StopReads(c net.Conn) {
 		_ = t.CloseRead() // fails only if the connection has ended
 	}
 }
+
+// StopWrites shuts down the sending side of the socket under c. Unlike a deadline, this also stops TLS's close_notify,
+// which would wait 5 s for a peer that does not read.
+func StopWrites(c net.Conn) {
+	if t := tcpConn(c); t != nil {
+		_ = t.CloseWrite() // fails only if the connection has ended
+	}
+}
