@@ -5,11 +5,15 @@ import (
 	"errors"
 	"net"
 	"sync/atomic"
+	"time"
 
 	"paas/router/socket"
 	"paas/router/upstream"
 	"paas/router/wire"
 )
+
+// tunnelDrainTime is how long a tunnel may deliver the last bytes of a peer that can no longer be written to.
+const tunnelDrainTime = 10 * time.Second
 
 // tunnel copies bytes both ways after a protocol upgrade. It takes over the exchange and the client's connection, and
 // ends both when both directions have ended. While it is quiet, it has no goroutine and no buffer.
@@ -26,6 +30,7 @@ type direction struct {
 	from   *socket.Reader
 	to     net.Conn
 	early  []byte // read together with the head
+	failed bool   // a write has failed
 }
 
 // upgrade relays a 101 response, and sets s.tunnel if the upgrade has succeeded.
@@ -52,8 +57,8 @@ func (t *tunnel) start() {
 	s, replica := t.client, t.replica.NetConn()
 	s.head = wire.Head{Method: bytes.Clone(s.head.Method), Target: bytes.Clone(s.head.Target)} // for the request log
 	s.resume()
-	t.up = direction{t, s.r.poller.NewReader(s.conn), replica, bytes.Clone(s.buf[s.i:s.n])}
-	t.down = direction{t, s.r.poller.NewReader(replica), s.conn, nil}
+	t.up = direction{tunnel: t, from: s.r.poller.NewReader(s.conn), to: replica, early: bytes.Clone(s.buf[s.i:s.n])}
+	t.down = direction{tunnel: t, from: s.r.poller.NewReader(replica), to: s.conn}
 	s.r.lend.Put(s.buf)
 	s.buf, s.raw, s.first, s.host = nil, nil, nil, hostInfo{}
 	t.open.Store(2)
@@ -94,17 +99,38 @@ func (d *direction) run() {
 func (d *direction) copy() (quiet, intact bool) {
 	s := d.tunnel.client
 	defer s.r.recoverPanic(s.conn)
-	if len(d.early) > 0 && d.write(d.early) != nil {
-		return false, false
+	if len(d.early) > 0 {
+		_ = d.write(d.early) // only writes to the client return an error
 	}
 	d.early = nil
 	if err := s.r.pump(d.write, d.from); err != nil {
-		return errors.Is(err, socket.ErrQuiet), false
+		return errors.Is(err, socket.ErrQuiet), d.failed
 	}
-	return false, closeWrite(d.to)
+	err := errors.ErrUnsupported
+	if half, ok := d.to.(interface{ CloseWrite() error }); ok {
+		err = half.CloseWrite()
+	}
+	d.noteWrite(err)
+	return false, !errors.Is(err, errors.ErrUnsupported)
 }
 
-func (d *direction) write(p []byte) error {
-	_, err := d.to.Write(p)
+// write discards the client's bytes once the replica is gone. Closing a socket with unread data would reset it, and
+// drop what the kernel has yet to send to the client.
+func (d *direction) write(p []byte) (err error) {
+	if !d.failed {
+		_, err = d.to.Write(p)
+		d.noteWrite(err)
+	}
+	if d == &d.tunnel.up {
+		return nil
+	}
 	return err
+}
+
+// noteWrite starts tunnelDrainTime at the first error.
+func (d *direction) noteWrite(err error) {
+	if err != nil && !d.failed {
+		d.failed = true
+		d.tunnel.client.limit(tunnelDrainTime)
+	}
 }

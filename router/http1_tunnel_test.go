@@ -10,9 +10,11 @@ import (
 	"runtime/pprof"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paas/router/certs/certstest"
+	"paas/router/socket"
 	"paas/scripts/await"
 	"paas/scripts/fixture"
 )
@@ -102,5 +104,35 @@ func TestAResetEndsBothDirectionsOfAQuietTunnel(t *testing.T) {
 		_ = ends[side].Close()
 		r.rest(t)
 		wantEnd(t, ends[1-side])
+	}
+}
+
+func TestAFailedWriteLeavesTheOtherDirectionALimitedTime(t *testing.T) {
+	for leaves := range 2 {
+		synctest.Test(t, func(t *testing.T) {
+			client, front := net.Pipe()
+			replica, back := net.Pipe()
+			s := &http1Conn{r: &Router{clock: socket.NewSweeper()}, conn: front}
+			tun := &tunnel{client: s}
+			tun.up = direction{tunnel: tun, from: s.r.poller.NewReader(front), to: back}
+			tun.down = direction{tunnel: tun, from: s.r.poller.NewReader(back), to: front}
+			tun.open.Store(3) // one too many, because there is no exchange to finish
+			s.progress.waitOn(tun)
+			go tun.up.run()
+			go tun.down.run()
+			ends := []net.Conn{client, replica}
+			gone, slow := ends[leaves], ends[1-leaves]
+			_, _ = io.WriteString(gone, "goodbye, and more")
+			_ = gone.Close()
+			_, _ = io.WriteString(slow, "ping")
+			synctest.Wait()
+			s.Check(tunnelDrainTime - 1)
+			_ = slow.SetDeadline(time.Now().Add(time.Second))
+			wantBytes(t, slow, "goodbye")
+			s.Check(tunnelDrainTime)
+			if synctest.Wait(); tun.open.Load() != 1 {
+				t.Error("the tunnel outlives its limit")
+			}
+		})
 	}
 }

@@ -96,11 +96,9 @@ func (r *Router) pump(send func([]byte) error, from io.Reader) error {
 	}
 }
 
-// closeWrite half-closes c, or closes it and reports false if that is not possible.
-func closeWrite(c net.Conn) bool {
+// closeWrite half-closes c, or closes it if that is not possible.
+func closeWrite(c net.Conn) {
 	if half, ok := c.(interface{ CloseWrite() error }); !ok || half.CloseWrite() != nil {
 		_ = c.Close()
-		return false
 	}
-	return true
 }
