@@ -4,12 +4,17 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"paas/cluster"
 )
 
 // upgradeShare is the part of a zone's agents that restart at once, as a divisor.
 const upgradeShare = 10
+
+// buildsDelay is the time after the start of an upgrade from which new builds no longer delay it, unless there is only one
+// node. A busy build node may never be idle.
+const buildsDelay = 30 * time.Minute
 
 // UpgradeStep is the next step of a rolling upgrade. The zero value means that it is finished.
 type UpgradeStep struct {
@@ -73,11 +78,14 @@ func upgradeObstacle(st *cluster.State, next []*cluster.Node, leader cluster.Nod
 			return fmt.Sprintf("database %s is failing over", app.Name)
 		}
 		for b := range st.Builds(app.Name) {
-			if next[0].ID == leader && !b.State.Ended() {
+			if u := st.RollingUpgrade(); b.State.Ended() || u != nil && b.CreatedAt.Sub(u.StartedAt) > buildsDelay && st.NodeCount() > 1 {
+				continue
+			}
+			if next[0].ID == leader {
 				return fmt.Sprintf("the leader is building %s", app.Name)
 			}
 			for _, x := range b.Builders {
-				if !b.State.Ended() && slices.ContainsFunc(next, func(n *cluster.Node) bool { return n.ID == x.Node }) {
+				if slices.ContainsFunc(next, func(n *cluster.Node) bool { return n.ID == x.Node }) {
 					return fmt.Sprintf("node %s is building %s", x.Name, app.Name)
 				}
 			}

@@ -113,3 +113,16 @@ func TestAgentsRestartTogetherOnlyIfNoAppNotices(t *testing.T) {
 		t.Error("no batch had more than one node")
 	}
 }
+
+func TestLaterBuildsDoNotDelayAnUpgradeForever(t *testing.T) {
+	st := upgradeState(func(d *cluster.Draft, n map[string]*cluster.Node) {
+		u := &cluster.RollingUpgrade{}
+		d.PutRollingUpgrade(u)
+		d.PutApp(cluster.App{Name: "shop"})
+		d.PutBuild(cluster.Build{ID: "b-1", App: "shop", State: cluster.BuildRunning, CreatedAt: u.StartedAt.Add(2 * buildsDelay),
+			Builders: []cluster.Builder{{Node: n["s3"].ID}}})
+	})
+	if got := strings.Join(walkUpgrade(st, func(*cluster.State, []*cluster.Node) {}), " "); strings.Contains(got, "building") {
+		t.Errorf("the steps are %s", got)
+	}
+}
