@@ -60,7 +60,7 @@ func (c *Handler) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) 
 	if in.TTY && in.Rows > 0 {
 		_ = st.Resize(ctx, in.Rows, in.Cols) // a wrong size is not fatal
 	}
-	if !in.TTY && in.Assignment.Type != cluster.ProcessRelease { // the server keeps a release command's output
+	if !in.TTY && !serverKeepsOutput(in.Assignment) {
 		kept := c.config.Logs.Capture(t, in.Assignment, in.Command)
 		defer kept.Flush()
 		t = kept
@@ -69,6 +69,12 @@ func (c *Handler) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) 
 		return 0, err
 	}
 	return st.Exit(ctx)
+}
+
+// serverKeepsOutput reports whether a command is a release command or the test step of a build, which has no release. Only
+// the server can mask the secrets of a build.
+func serverKeepsOutput(a *mesh.Assignment) bool {
+	return a.Type == cluster.ProcessRelease || a.Type == "test" && a.Release == 0
 }
 
 // oneOff returns the spec of the command's container.

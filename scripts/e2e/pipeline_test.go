@@ -91,6 +91,9 @@ func TestTestStepPromotionAndBranchReview(t *testing.T) {
 	h.serves("https://staging-br-new.localhost/", "second stage= key=shared mail=off")
 	h.git(dir, "push", "paas", ":new")
 	h.wantNoChildren()
+	if logs := h.must(dir, "logs", "--all", "--since", "1h", "-n", "1000"); !strings.Contains(logs, "3 examples failed") || strings.Contains(logs, "[test.1]") {
+		t.Errorf("the output of tests must be stored only as that of their build, which is masked:\n%s", logs)
+	}
 }
 
 // awaitReview waits for a state of a review of the app in dir.
