@@ -177,6 +177,9 @@ func wipeEngine(ctx context.Context, in *command.Invocation, dir string, id clus
 	if err := claim.PurgeImages(ctx, agentDir(dir)); err != nil {
 		return err
 	}
+	if builder.Exists(dir) || builder.Exists(workerDir(dir)) {
+		in.Out.Notef("Docker's build cache is kept, and can contain sources and secrets; to delete it: docker builder prune --all\n")
+	}
 	return builder.Purge(ctx, id, cmp.Or(registryAddress(dir), registryAddress(workerDir(dir))))
 }
 

@@ -100,7 +100,21 @@ func listNodes(ctx context.Context, in *command.Invocation) error {
 		}
 		o.Table([]string{"NODE", "ZONE", "ROLE", "STATE", "REPLICAS", "MEMORY GiB", "CPU", "DOCKER", "VERSION", "ADDRESS",
 			"DISK"}, rows)
+		for _, mode := range []string{cluster.BuildsOnly, cluster.BuildsOn, cluster.BuildsOff} {
+			if names := namesWithBuildMode(list, mode); names != nil {
+				o.Notef("builds=%s: %s\n", mode, format.Excerpt(strings.Join(names, ", "), 200))
+			}
+		}
 	})
+}
+
+func namesWithBuildMode(nodes []api.NodeInfo, mode string) (names []string) {
+	for _, n := range nodes {
+		if n.BuildMode() == mode {
+			names = append(names, n.Name)
+		}
+	}
+	return names
 }
 
 func gib(bytes int64) string { return fmt.Sprintf("%.1f", float64(bytes)/(1<<30)) }
