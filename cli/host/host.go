@@ -219,14 +219,19 @@ const ownPriority = -10
 // goFirst gives this process processors before the host's containers and builds. It
 // is called before much runs: threads that are made later are like those that make
 // them. Without root nothing changes, and under systemd control groups do the same.
-func goFirst() {
+func goFirst() { setPriority(ownPriority) }
+
+// storesPriority is the niceness of the metrics and logs stores, which would otherwise inherit that of the router.
+const storesPriority = 0
+
+func setPriority(niceness int) {
 	tasks, err := os.ReadDir("/proc/self/task")
 	if err != nil {
 		return
 	}
 	for _, t := range tasks {
 		if id, err := strconv.Atoi(t.Name()); err == nil {
-			_ = unix.Setpriority(unix.PRIO_PROCESS, id, ownPriority) // not permitted, or the thread has ended
+			_ = unix.Setpriority(unix.PRIO_PROCESS, id, niceness) // not permitted, or the thread has ended
 		}
 	}
 }

@@ -67,6 +67,7 @@ func telemetryStoresVerb() *command.Verb {
 				return cluster.Invalid("memory", "--memory %d is too low", in.Int64("memory")).
 					Because("the minimum is %d", telemetryMemoryMin)
 			}
+			setPriority(storesPriority)
 			signal.Ignore(os.Interrupt, syscall.SIGTERM) // the process exits when stdin closes, after the server
 			syscall.Umask(0o077)                         // the databases create files with wider modes, and logs may hold secrets
 			dir, err := os.Getwd()
