@@ -186,4 +186,9 @@ func TestNoReleaseWithoutCopies(t *testing.T) {
 type stingy struct{ *realImages }
 
 // Ensure implements ImageStore.
-func (s *stingy) Ensure(context.Context, cluster.Image) error { return errors.New("no room for it") }
+func (s *stingy) Ensure(ctx context.Context, image cluster.Image) error {
+	if s.Has(ctx, image) {
+		return nil
+	}
+	return errors.New("no room for it")
+}
