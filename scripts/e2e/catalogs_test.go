@@ -92,16 +92,7 @@ func TestACatalogsTemplateReachesItsManagedDatabase(t *testing.T) {
 		t.Errorf("without the flag, the plan is:\n%s", plan)
 	}
 
-	// The page has the same text after the update, and leaving it too early would abort one of the two navigations.
-	b.do(20*time.Second, chromedp.Navigate(origin+"/new/catalogs"))
-	if _, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](`window.outdated = true`)); err != nil {
-		t.Fatal(err)
-	}
-	b.press("Update")
-	h.awaitTrue("the page is replaced", time.Minute, func() bool {
-		loaded, _ := chromedp.Run(b.ctx, chromedp.Evaluate[bool](`!window.outdated && document.readyState == "complete"`))
-		return loaded
-	})
+	h.pressAndReload(b, origin+"/new/catalogs", "Update")
 	b.shows("1 accepted, 1 refused", 20*time.Second)
 	b.submit(origin+"/new/catalogs/acme/remove", "Remove")
 	b.shows("No catalogs yet", 10*time.Second)

@@ -58,6 +58,21 @@ func (b *tab) submit(address, button string, fields ...string) {
 	b.do(10*time.Second, chromedp.Click(fmt.Sprintf(`%s//button[normalize-space(.)=%q]`, form, button)))
 }
 
+// pressAndReload presses a button after which the page has the same text, and waits for the new page. Leaving too early
+// would abort one of the two navigations.
+func (h *host) pressAndReload(b *tab, address, button string) {
+	b.t.Helper()
+	b.do(20*time.Second, chromedp.Navigate(address))
+	if _, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](`window.outdated = true`)); err != nil {
+		b.t.Fatal(err)
+	}
+	b.press(button)
+	h.awaitTrue("the page is replaced", time.Minute, func() bool {
+		loaded, _ := chromedp.Run(b.ctx, chromedp.Evaluate[bool](`!window.outdated && document.readyState == "complete"`))
+		return loaded
+	})
+}
+
 // query types SQL into the console of a database, and waits for a text.
 func (b *tab) query(origin, database, sql, want string) {
 	b.t.Helper()

@@ -58,7 +58,7 @@ func TestAPatchPolicyUpdatesAfterABackupAndRollsBackACrash(t *testing.T) {
 
 	file("updates: patch")
 	contains(t, "the plan", h.must(dir, "apply", "--yes"), "off → patch")
-	b.submit(origin+"/apps/notes-web/settings", "Check for updates")
+	h.pressAndReload(b, origin+"/apps/notes-web/settings", "Check for updates")
 	b.shows(major, 10*time.Second)
 	b.submit(origin+"/apps/notes-web/settings", "Save policy", "schedule", "* * * * *")
 	b.shows("Next window", 10*time.Second)
