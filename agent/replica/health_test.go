@@ -2,8 +2,6 @@ package replica
 
 import (
 	"context"
-	"fmt"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -14,6 +12,7 @@ import (
 
 	"paas/cluster"
 	"paas/scripts/await"
+	"paas/scripts/heldport"
 )
 
 func TestCheckReplica(t *testing.T) {
@@ -36,7 +35,7 @@ func TestCheckReplica(t *testing.T) {
 	modern.Config.Protocols.SetUnencryptedHTTP2(true)
 	modern.Start()
 	defer modern.Close()
-	dead := freeAddress()
+	dead := heldport.Address(t)
 	_, deadPort, _ := net.SplitHostPort(dead)
 	address := app.Listener.Addr().String()
 	_, port, _ := net.SplitHostPort(address)
@@ -105,12 +104,6 @@ func FuzzParseListening(f *testing.F) {
 			}
 		}
 	})
-}
-
-// freeAddress returns a loopback address that stays free while the test does not listen on it:
-// its host is one of millions, and its port is below those that the kernel hands out.
-func freeAddress() string {
-	return fmt.Sprintf("127.%d.%d.%d:19444", 1+rand.N(254), rand.N(256), rand.N(256))
 }
 
 func TestHealthCheckFindsAHostNameThatTheAppAccepts(t *testing.T) {

@@ -4,13 +4,13 @@ import (
 	"crypto/tls"
 	"io"
 	"log/slog"
-	"net"
 	"testing"
 
 	"paas/cluster"
 	"paas/identity"
 	"paas/identity/identitytest"
 	"paas/scripts/fixture"
+	"paas/scripts/heldport"
 )
 
 // TestAWrongAddressIsTriedOnce: an address that somebody made us believe fails once;
@@ -27,12 +27,7 @@ func TestAWrongAddressIsTriedOnce(t *testing.T) {
 			}}}})
 	t.Cleanup(port.Wait)
 	fixture.Start(t, port.Accept)
-	closed, err := net.Listen("tcp", "127.0.0.2:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = closed.Close()
-	believed := closed.Addr().String()
+	believed := heldport.Address(t)
 	var met []string
 	d := &Dialer{Node: func() *identity.Node { return node },
 		Addresses: func(cluster.NodeID) []string { return []string{believed, l.Addr().String()} },

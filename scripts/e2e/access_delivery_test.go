@@ -15,6 +15,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"paas/scripts/heldport"
 	"paas/server/githubapp/githubtest"
 	"paas/server/idtoken/idtokentest"
 )
@@ -120,7 +121,7 @@ func (h *host) trustHostKey(app string) string {
 
 func TestGitOverSSH(t *testing.T) {
 	t.Parallel()
-	h, address := placeHost(t), freeAddr(t)
+	h, address := placeHost(t), heldport.Address(t)
 	h.flags = []string{"--build-network", "host", "--ssh", address}
 	t.Cleanup(h.purge)
 	h.start()

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/scripts/heldport"
 )
 
 // told runs paas, requires it to succeed, and returns all its output.
@@ -43,7 +45,7 @@ func (h *host) measured(query, app string) {
 
 // startS3 runs versitygw with one bucket, and returns the bucket's URL and folder.
 func startS3(t *testing.T) (url, folder string) {
-	dir, address := t.TempDir(), freeAddr(t)
+	dir, address := t.TempDir(), heldport.Address(t)
 	folder = filepath.Join(dir, "backups")
 	cmd := exec.CommandContext(t.Context(), "../../bin/versitygw", "--port", address, "--access", "tester", "--secret",
 		"right", "posix", dir)
@@ -110,7 +112,7 @@ func TestFaultRestoreFromS3(t *testing.T) {
 	}
 	t.Logf("rows and their sums: %s", want)
 
-	local := freeAddr(t)
+	local := heldport.Address(t)
 	proxy := h.command(t.Context(), h.bin, "proxy", "again", strings.TrimPrefix(local, "127.0.0.1:")+":5432")
 	proxy.Env = h.env()
 	if err := proxy.Start(); err != nil {

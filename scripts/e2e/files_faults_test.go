@@ -16,6 +16,7 @@ import (
 	cdpbrowser "github.com/chromedp/cdproto/browser"
 	"github.com/chromedp/chromedp"
 
+	"paas/identity"
 	"paas/scripts/browser"
 )
 
@@ -31,7 +32,7 @@ func (h *host) mustShell(line string) string {
 
 // buildFileServer builds an image that serves /data as a user other than root. Only the test's engine has it.
 func buildFileServer(h *host) (image string) {
-	image = "paas-test-files:" + strings.ReplaceAll(freeAddr(h.t), ":", "-")
+	image = "paas-test-files:" + identity.NewID()
 	h.write(h.home, "Dockerfile", "FROM busybox\nRUN mkdir /data && echo "+image+" >/data/index.html\nUSER 1234\nEXPOSE 8080\n"+
 		`CMD ["sh", "-c", "trap exit TERM; httpd -f -p 8080 -h /data & wait"]`+"\n")
 	h.mustShell("docker build -q -t " + image + " - <Dockerfile")

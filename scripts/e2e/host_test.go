@@ -8,9 +8,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
-	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -23,6 +21,7 @@ import (
 	"time"
 
 	"paas/scripts/fixture"
+	"paas/scripts/heldport"
 )
 
 // host is one `paas up` with its own data, ports and command-line home.
@@ -60,7 +59,7 @@ func placeHost(t testing.TB) *host {
 	}
 	dir := t.TempDir()
 	h := &host{t: t, bin: bin, home: filepath.Join(dir, "home"), data: filepath.Join(dir, "data"),
-		httpAddr: freeAddr(t), httpsAddr: freeAddr(t), listen: freeAddr(t)}
+		httpAddr: heldport.Address(t), httpsAddr: heldport.Address(t), listen: heldport.Address(t)}
 	if err := os.MkdirAll(h.home, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -95,6 +94,11 @@ func (h *host) start() {
 	h.exited = make(chan struct{})
 	go func() { _ = h.cmd.Wait(); close(h.exited) }()
 	h.await("paas up answers", 30*time.Second, func() string {
+		select {
+		case <-h.exited:
+			h.t.Fatalf("paas up ended with %v", h.cmd.ProcessState)
+		default:
+		}
 		out, errs, code := h.paas(h.home, "status", "--json")
 		if code != 0 {
 			return out + errs
@@ -341,21 +345,6 @@ func (h *host) cluster() string {
 	}
 	h.into(&s, h.home, "status")
 	return s.ID
-}
-
-// freeAddr is a port below those that Linux gives to outgoing connections: none of them
-// takes it before the host listens there, or while the host is down.
-func freeAddr(t testing.TB) string {
-	t.Helper()
-	for range 100 {
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 20000+rand.IntN(12000)))
-		if err == nil {
-			defer l.Close()
-			return l.Addr().String()
-		}
-	}
-	t.Fatal("no port from 20000 to 31999 is free")
-	return ""
 }
 
 func tail(s string, n int) string {

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"paas/scripts/fixture"
+	"paas/scripts/heldport"
 )
 
 // TestListeners compares what the kernel says with the table in docs/security.md.
@@ -28,7 +29,7 @@ func TestListeners(t *testing.T) {
 	t.Parallel()
 	t.Run("up", func(t *testing.T) {
 		h := placeHost(t)
-		h.flags = []string{"--ssh", freeAddr(t)}
+		h.flags = []string{"--ssh", heldport.Address(t)}
 		t.Cleanup(h.purge)
 		h.start()
 		onlyDocumented(t, h)

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/scripts/heldport"
 )
 
 // secret is a config value that may be seen by who asks for it and nowhere else.
@@ -151,7 +153,7 @@ func restore(t *testing.T, h *host, dir string) {
 func besideTheOriginal(t *testing.T, h *host, file, pass string) {
 	copied := h.data + "-beside"
 	h.must(h.home, "backup", "restore", file, "--passphrase-file", pass, "--data", copied)
-	_, said, code := h.paas(h.home, "up", "--data", copied, "--http", freeAddr(t), "--https", freeAddr(t), "--listen", freeAddr(t))
+	_, said, code := h.paas(h.home, "up", "--data", copied, "--http", heldport.Address(t), "--https", heldport.Address(t), "--listen", heldport.Address(t))
 	if code != 5 {
 		t.Fatalf("up of a copy beside the original: exit %d\n%s", code, said)
 	}

@@ -16,6 +16,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/identity"
 )
 
 // httpdDockerfile describes an image whose page has a text and the variables GREETING and KEY.
@@ -87,7 +88,7 @@ func (w *workspace) app(name string) (app api.AppInfo) {
 // image builds an image of httpdDockerfile, and returns its name.
 func (w *workspace) image(dockerfile string) string {
 	w.t.Helper()
-	name := "paas-test/tofu:" + strings.ReplaceAll(freeAddr(w.t), ":", "-")
+	name := "paas-test/tofu:" + identity.NewID()
 	if out, errs, code := w.run(w.dir, dockerfile, "env", "DOCKER_BUILDKIT=0", "docker", "build", "-q", "-t", name, "-"); code != 0 {
 		w.t.Fatal(out, errs)
 	}

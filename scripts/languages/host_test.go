@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"paas/scripts/fixture"
+	"paas/scripts/heldport"
 )
 
 // host is one "paas up" with its own data, ports and CLI settings.
@@ -35,15 +36,15 @@ func startHost(t *testing.T) *host {
 	if h.binary == "" {
 		t.Fatal("PAAS_BINARY names no binary; run: make generators")
 	}
-	data, https := filepath.Join(h.home, "data"), freeAddress(t)
+	data, https := filepath.Join(h.home, "data"), heldport.Address(t)
 	t.Cleanup(func() {
 		out := h.run(t, h.home, h.binary, "down", "--purge", "--yes", "--data", data)
 		for _, m := range keptVolumeRE.FindAllStringSubmatch(out, -1) {
 			fixture.Docker(t, "volume", "rm", m[1])
 		}
 	})
-	h.run(t, h.home, h.binary, "up", "--detach", "--data", data, "--http", freeAddress(t), "--https", https,
-		"--listen", freeAddress(t), "--build-network", "host")
+	h.run(t, h.home, h.binary, "up", "--detach", "--data", data, "--http", heldport.Address(t), "--https", https,
+		"--listen", heldport.Address(t), "--build-network", "host")
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM([]byte(h.run(t, h.home, h.binary, "trust", "--print"))) {
 		t.Fatal("paas trust printed no certificate")
@@ -53,16 +54,6 @@ func startHost(t *testing.T) *host {
 	}
 	h.client = &http.Client{Transport: &http.Transport{DialContext: dial, TLSClientConfig: &tls.Config{RootCAs: pool}}}
 	return h
-}
-
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 // run runs a program as the host's user, and returns its output.
