@@ -30,7 +30,7 @@ type direction struct {
 	from   *socket.Reader
 	to     net.Conn
 	early  []byte // read together with the head
-	failed bool   // a write has failed
+	failed bool   // nothing more can be delivered
 }
 
 // upgrade relays a 101 response, and sets s.tunnel if the upgrade has succeeded.
@@ -103,14 +103,21 @@ func (d *direction) copy() (quiet, intact bool) {
 		_ = d.write(d.early) // only writes to the client return an error
 	}
 	d.early = nil
-	if err := s.r.pump(d.write, d.from); err != nil {
-		return errors.Is(err, socket.ErrQuiet), d.failed
+	switch err := s.r.pump(d.write, d.from); {
+	case errors.Is(err, socket.ErrQuiet):
+		return true, true
+	case err != nil && d == &d.tunnel.down: // the client may not have received the replica's last bytes yet
+		socket.StopWrites(d.to)
+		d.noteError(err)
+		return false, true
+	case err != nil:
+		return false, d.failed
 	}
 	err := errors.ErrUnsupported
 	if half, ok := d.to.(interface{ CloseWrite() error }); ok {
 		err = half.CloseWrite()
 	}
-	d.noteWrite(err)
+	d.noteError(err)
 	return false, !errors.Is(err, errors.ErrUnsupported)
 }
 
@@ -119,7 +126,7 @@ func (d *direction) copy() (quiet, intact bool) {
 func (d *direction) write(p []byte) (err error) {
 	if !d.failed {
 		_, err = d.to.Write(p)
-		d.noteWrite(err)
+		d.noteError(err)
 	}
 	if d == &d.tunnel.up {
 		return nil
@@ -127,8 +134,8 @@ func (d *direction) write(p []byte) (err error) {
 	return err
 }
 
-// noteWrite starts tunnelDrainTime at the first error.
-func (d *direction) noteWrite(err error) {
+// noteError starts tunnelDrainTime at the first error.
+func (d *direction) noteError(err error) {
 	if err != nil && !d.failed {
 		d.failed = true
 		d.tunnel.client.limit(tunnelDrainTime)

@@ -19,20 +19,32 @@ import (
 	"paas/scripts/fixture"
 )
 
-// quietTunnel returns both ends of a parked tunnel. Each end has sent bytes together with its head.
-func quietTunnel(t *testing.T, r *running, proxyHeader string) (client *tls.Conn, replica net.Conn) {
-	const upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n"
+const upgradeFields = "Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n"
+
+// acceptUpgrade routes a.localhost to a replica that accepts one upgrade, and sends "welcome" with its head.
+func acceptUpgrade(t *testing.T, r *running) <-chan net.Conn {
 	accepted := make(chan net.Conn, 1)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		c, _, _ := http.NewResponseController(w).Hijack()
-		_, _ = io.WriteString(c, "HTTP/1.1 101 Switching Protocols\r\n"+upgrade+"welcome")
+		_, _ = io.WriteString(c, "HTTP/1.1 101 Switching Protocols\r\n"+upgradeFields+"welcome")
 		accepted <- c
 	})))))
+	return accepted
+}
+
+func resetConn(c net.Conn) {
+	_ = c.(*net.TCPConn).SetLinger(0)
+	_ = c.Close()
+}
+
+// quietTunnel returns both ends of a parked tunnel. Each end has sent bytes together with its head.
+func quietTunnel(t *testing.T, r *running, proxyHeader string) (client *tls.Conn, replica net.Conn) {
+	accepted := acceptUpgrade(t, r)
 	c := fixture.Dial(t, r.HTTPSAddr().String())
 	_, _ = io.WriteString(c, proxyHeader)
 	client = tls.Client(c, r.tls("a.localhost"))
 	_ = client.SetDeadline(time.Now().Add(time.Minute))
-	_, _ = io.WriteString(client, "GET /chat HTTP/1.1\r\nHost: a.localhost\r\n"+upgrade+"hello")
+	_, _ = io.WriteString(client, "GET /chat HTTP/1.1\r\nHost: a.localhost\r\n"+upgradeFields+"hello")
 	in := bufio.NewReader(client)
 	readResponse(t, in)
 	wantBytes(t, in, "welcome")
@@ -95,16 +107,28 @@ func TestShutdownEndsAQuietTunnel(t *testing.T) {
 	wantEnd(t, replica)
 }
 
-func TestAResetEndsBothDirectionsOfAQuietTunnel(t *testing.T) {
-	for side := range 2 {
-		r := start(t, certstest.NewStore(t), nil)
-		client, replica := quietTunnel(t, r, "")
-		ends := []net.Conn{client.NetConn(), replica}
-		_ = ends[side].(*net.TCPConn).SetLinger(0)
-		_ = ends[side].Close()
-		r.rest(t)
-		wantEnd(t, ends[1-side])
+func TestAClientsResetEndsBothDirectionsOfAQuietTunnel(t *testing.T) {
+	r := start(t, certstest.NewStore(t), nil)
+	client, replica := quietTunnel(t, r, "")
+	resetConn(client.NetConn())
+	r.rest(t)
+	wantEnd(t, replica)
+}
+
+// A closed socket would respond to the client's next message with a reset, and drop what it has yet to send.
+func TestAClientMayStillSendAfterItsReplicaResets(t *testing.T) {
+	r := start(t, certstest.NewStore(t), nil)
+	client, replica := quietTunnel(t, r, "")
+	resetConn(replica)
+	wantEnd(t, client.NetConn())
+	for range 3 {
+		awaitParked(t)
+		if _, err := io.WriteString(client, "ping"); err != nil {
+			t.Fatal(err)
+		}
 	}
+	_ = client.Close()
+	r.rest(t)
 }
 
 func TestAFailedWriteLeavesTheOtherDirectionALimitedTime(t *testing.T) {

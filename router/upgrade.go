@@ -52,7 +52,10 @@ func (st *stream) tunnel(c *upstream.Conn) bool {
 	}()
 	left := c.Detach()
 	send := func(p []byte) error { return st.send(nil, p, false) }
-	whole := (len(left) == 0 || send(left) == nil) && s.r.pump(send, c.NetConn()) == nil && st.send(nil, nil, true) == nil
+	if len(left) == 0 || send(left) == nil {
+		_ = s.r.pump(send, c.NetConn()) // a read error ends the stream too, and a failed send fails again below
+	}
+	whole := st.send(nil, nil, true) == nil
 	st.stop()
 	c.Interrupt()
 	<-uploaded

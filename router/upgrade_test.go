@@ -77,3 +77,22 @@ func (a *abuser) next() (kind byte, payload []byte) {
 		}
 	}
 }
+
+func TestAnHTTP2WebSocketEndsWhenItsReplicaResets(t *testing.T) {
+	r := start(t, certstest.NewStore(t), nil)
+	accepted := acceptUpgrade(t, r)
+	a := r.abuser(t)
+	_, _ = a.conn.Write(h2Frame(h2Headers, h2EndHeaders, 1, slices.Concat(h2Field(":method", "CONNECT"),
+		h2Field(":protocol", "websocket"), h2Field(":scheme", "https"), h2Field(":authority", "a.localhost"), h2Field(":path", "/"))))
+	a.next() // the head
+	if _, data := a.next(); string(data) != "welcome" {
+		t.Fatalf("got %q", data)
+	}
+	resetConn(<-accepted)
+	if kind, data := a.next(); kind != h2Data || len(data) > 0 {
+		t.Fatalf("got frame %d, %q, want the end of the stream", kind, data)
+	}
+	if kind, _ := a.next(); kind != h2Reset {
+		t.Errorf("got frame %d, want a reset that stops the client's half", kind)
+	}
+}
