@@ -4,6 +4,7 @@ package builder
 
 import (
 	"errors"
+	"os"
 	"strings"
 	"testing"
 
@@ -12,10 +13,19 @@ import (
 	"paas/scripts/fixture"
 )
 
+// needImageFiles skips the test on an engine whose files paas is not expected to read.
+func needImageFiles(t *testing.T) {
+	driver, root, _ := strings.Cut(fixture.Docker(t, "info", "--format", "{{.Driver}} {{.DockerRootDir}}"), " ")
+	if _, err := os.ReadDir(root); driver != "overlay2" || err != nil {
+		t.Skipf("the test needs a readable overlay2 store; the engine has %s in %s", driver, root)
+	}
+}
+
 // Both ways into the registry preserve deletions, links, and odd names, for an engine that lacks the layers.
 func TestDockerExportedImagesCanBePulled(t *testing.T) {
 	for name, export := range map[string]func(t *testing.T, h *harness, ref string, image cluster.Image) error{
 		"files": func(t *testing.T, h *harness, ref string, image cluster.Image) error {
+			needImageFiles(t)
 			return h.exportFiles(t.Context(), ref, image, "v1")
 		},
 		"push": func(t *testing.T, h *harness, ref string, _ cluster.Image) error {
@@ -35,9 +45,7 @@ func TestDockerExportedImagesCanBePulled(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer end()
-			if err := export(t, h, ref, image); errors.Is(err, errNoImageFiles) {
-				t.Skip(err)
-			} else if err != nil {
+			if err := export(t, h, ref, image); err != nil {
 				t.Fatal(err)
 			}
 			fixture.Docker(t, "rmi", ref)
@@ -55,6 +63,7 @@ func TestDockerExportedImagesCanBePulled(t *testing.T) {
 
 // Otherwise an upgrade of paas would store and deploy unchanged images again.
 func TestDockerExportKeepsTheDigestOfAPushedImage(t *testing.T) {
+	needImageFiles(t)
 	h := newHarness(t, nil)
 	ref := h.Endpoint().Address + "/apps/blog:pushed"
 	fixture.Docker(t, "tag", "busybox", ref)
@@ -65,9 +74,6 @@ func TestDockerExportKeepsTheDigestOfAPushedImage(t *testing.T) {
 	defer end()
 	err = errors.Join(h.engine.push(t.Context(), ref, "", h.Endpoint()),
 		h.exportFiles(t.Context(), ref, cluster.Image{Repository: "apps/blog"}, "read"))
-	if errors.Is(err, errNoImageFiles) {
-		t.Skip(err)
-	}
 	pushed, _ := h.registry.Tagged(t.Context(), "apps/blog", "pushed")
 	if read, _ := h.registry.Tagged(t.Context(), "apps/blog", "read"); err != nil || read != pushed {
 		t.Errorf("pushed %s, read %s: %v", pushed, read, err)
