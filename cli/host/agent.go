@@ -152,6 +152,9 @@ func agentPorts(in *command.Invocation, s *agentSettings) error {
 	}
 	var routed []string
 	if in.Bool("router") {
+		if err := checkDistinct(in.String, "listen", "http", "https"); err != nil {
+			return err
+		}
 		routed = []string{withWildcardHost(in.String("http")), withWildcardHost(in.String("https"))}
 	}
 	s.ports = inheritPorts(in.Env, routed...)

@@ -184,6 +184,27 @@ func TestPorts(t *testing.T) {
 	}
 }
 
+func TestTwoFlagsCannotShareAPort(t *testing.T) {
+	for _, c := range []struct {
+		http, ssh string
+		refused   bool
+	}{
+		{"127.0.0.1:80", "127.0.0.1:80", true},
+		{":80", "127.0.0.1:80", true},
+		{"127.0.0.1:80", "[::]:80", true},
+		{"127.0.0.1:80", "127.0.0.2:80", false},
+		{":80", ":22", false},
+		{":0", ":0", false},
+		{":80", "", false},
+	} {
+		addresses := map[string]string{"http": c.http, "ssh": c.ssh}
+		err := checkDistinct(func(flag string) string { return addresses[flag] }, serverPortFlags()...)
+		if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "--http and --ssh cannot both use port 80") {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
 func TestNotifySpeaksToSystemd(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "notify")
 	l, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: name, Net: "unixgram"})

@@ -3,9 +3,12 @@
 package host
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -15,6 +18,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api/rest"
+	"paas/cli/command"
 	"paas/cluster"
 	"paas/cluster/format"
 )
@@ -30,6 +34,33 @@ func addressOwner(addr string) string {
 		}
 	}
 	return "another program"
+}
+
+// choosePorts sets the addresses of paas up in r, with a note for each one that is not its default.
+func choosePorts(in *command.Invocation, dir string, r *command.UpRecord) error {
+	kept, err := command.ReadRecord(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if kept == nil {
+		kept = &command.UpRecord{}
+	}
+	chosen := map[string]string{}
+	for _, p := range []struct {
+		flag, kept string
+		to         *string
+	}{{"http", kept.HTTP, &r.HTTP}, {"https", kept.HTTPS, &r.HTTPS}, {"listen", kept.Listen, &r.Listen}} {
+		addr, moved, err := choosePort(in.Context, p.flag, p.kept)
+		if err != nil {
+			return err
+		}
+		if moved {
+			r.Notes = append(r.Notes,
+				fmt.Sprintf("%s is %s: %s is in use by %s", p.flag, addr, in.String(p.flag), portHolder(in, in.String(p.flag))))
+		}
+		*p.to, chosen[p.flag] = addr, addr
+	}
+	return checkDistinct(func(flag string) string { return cmp.Or(chosen[flag], in.String(flag)) }, serverPortFlags()...)
 }
 
 // choosePort returns an address that is free: an explicit one or none, a default
@@ -61,6 +92,27 @@ func choosePort(c *cli.Context, flag, kept string) (addr string, moved bool, err
 	}
 	return "", false, err
 }
+
+// checkDistinct refuses two flags that need the same TCP port, which CheckFree cannot notice before either listens.
+// Addresses that do not parse are left to the flags' own checks.
+func checkDistinct(address func(flag string) string, flags ...string) error {
+	parsed := make([]netip.AddrPort, len(flags))
+	for i, flag := range flags {
+		a, _ := netip.ParseAddrPort(withWildcardHost(address(flag)))
+		for j, b := range parsed[:i] {
+			overlap := a.Addr() == b.Addr() || a.Addr().IsUnspecified() || b.Addr().IsUnspecified()
+			if overlap && a.Port() == b.Port() && a.Port() != 0 {
+				return cluster.Conflict("port", "--%s and --%s cannot both use port %d", flags[j], flag, a.Port()).
+					WithHint("choose another address: --" + flag + " ADDRESS")
+			}
+		}
+		parsed[i] = a
+	}
+	return nil
+}
+
+// serverPortFlags returns the flags of paas up and paas server that name a TCP port to listen on.
+func serverPortFlags() []string { return []string{"listen", "http", "https", "ssh", "registry"} }
 
 // CheckFree reports why addr cannot be listened on.
 func CheckFree(flag, addr string) error {

@@ -209,6 +209,9 @@ func serverConfig(in *command.Invocation, kept *portStore, logger *slog.Logger) 
 	if err != nil {
 		return fail(err)
 	}
+	if err := checkDistinct(in.String, serverPortFlags()...); err != nil {
+		return fail(err)
+	}
 	addrs := map[string]string{}
 	ports := map[string]int{}
 	for _, flag := range []string{"listen", "http", "https"} {

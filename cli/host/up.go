@@ -6,9 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -48,6 +48,10 @@ func checkUp(in *command.Invocation, dir string) error {
 		if _, err := cluster.ParseAddress(flag, in.String(flag)); err != nil {
 			return err
 		}
+	}
+	given := slices.DeleteFunc(serverPortFlags(), func(flag string) bool { return !in.IsSet(flag) }) // defaults can move
+	if err := checkDistinct(in.String, given...); err != nil {
+		return err
 	}
 	if _, err := logLevel(in); err != nil {
 		return err
@@ -127,26 +131,8 @@ func upHere(ctx context.Context, in *command.Invocation, dir string, news *ready
 
 // openUp chooses the ports and opens server and agent on them.
 func openUp(in *command.Invocation, dir string, r *command.UpRecord) (*host, error) {
-	kept, err := command.ReadRecord(dir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := choosePorts(in, dir, r); err != nil {
 		return nil, err
-	}
-	if kept == nil {
-		kept = &command.UpRecord{}
-	}
-	for _, p := range []struct {
-		flag, kept string
-		to         *string
-	}{{"http", kept.HTTP, &r.HTTP}, {"https", kept.HTTPS, &r.HTTPS}, {"listen", kept.Listen, &r.Listen}} {
-		addr, moved, err := choosePort(in.Context, p.flag, p.kept)
-		if err != nil {
-			return nil, err
-		}
-		if moved {
-			r.Notes = append(r.Notes,
-				fmt.Sprintf("%s is %s: %s is in use by %s", p.flag, addr, in.String(p.flag), portHolder(in, in.String(p.flag))))
-		}
-		*p.to = addr
 	}
 	logger, err := newLogger(in)
 	if err != nil {
