@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"io"
 	"log/slog"
 	"net"
 	"sync"
@@ -256,60 +255,6 @@ func (t *Server) end(peer cluster.NodeID) {
 	defer t.mu.Unlock()
 	for _, cancel := range t.open[peer] {
 		cancel()
-	}
-}
-
-// splice copies both ways until both sides have finished, or one fails. It supports half-close.
-func (t *Server) splice(ctx context.Context, near *tls.Conn, container carrier.Conn) {
-	raw := near.NetConn()
-	broken := func() { // both see a reset, as they would without the tunnel
-		reset(raw)
-		reset(container)
-	}
-	stop := context.AfterFunc(ctx, broken)
-	defer stop()
-	var up sync.WaitGroup
-	up.Go(func() {
-		if t.copy(container, near) != nil || container.CloseWrite() != nil {
-			broken()
-			return
-		}
-		// After TLS close_notify only the TCP close can follow, which means that the router has stopped reading too.
-		_, _ = raw.Read(make([]byte, 1))
-		_ = container.Close()
-	})
-	if t.copy(near, container) != nil || near.CloseWrite() != nil {
-		broken()
-	}
-	resetOnClose(raw, false) // a reset would discard the end of the response
-	up.Wait()
-}
-
-// copy is io.Copy through a buffer that is lent.
-func (t *Server) copy(to io.Writer, from io.Reader) error {
-	buf := t.buffers.Get().(*[]byte)
-	defer t.buffers.Put(buf)
-	// Hidden, for TCPConn's own ways to copy know nothing of our buffers.
-	_, err := io.CopyBuffer(struct{ io.Writer }{to}, struct{ io.Reader }{from}, *buf)
-	return err
-}
-
-// reset closes a connection such that the other side sees that it broke.
-func reset(conn net.Conn) {
-	resetOnClose(conn, true)
-	_ = conn.Close() // nothing is wanted of it any more
-}
-
-// resetOnClose sets whether closing conn sends RST instead of FIN, also when this process is killed. crypto/tls reports
-// a FIN between records as io.EOF, so the router would blame the replica for it and not retry the request.
-// The price is that a kill also discards the unsent end of a response.
-func resetOnClose(conn net.Conn, on bool) {
-	linger := -1
-	if on {
-		linger = 0
-	}
-	if socket, ok := conn.(carrier.Conn); ok {
-		_ = socket.SetLinger(linger) // fails only on a closed connection
 	}
 }
 

@@ -1,0 +1,131 @@
+package tunnel
+
+import (
+	"context"
+	"crypto/tls"
+	"io"
+	"net"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"paas/agent/carrier"
+	"paas/wait"
+)
+
+// drainTime is how long a router may take to receive what a container sent before its connection broke.
+const drainTime = 10 * time.Second
+
+// splice copies both ways until both sides have finished, or one fails. It supports half-close.
+func (t *Server) splice(ctx context.Context, near *tls.Conn, container carrier.Conn) {
+	raw := near.NetConn()
+	broken := func() { // both see a reset, as they would without the tunnel
+		reset(raw)
+		reset(container)
+	}
+	stop := context.AfterFunc(ctx, broken)
+	defer stop()
+	app, copied := &containerWriter{Conn: container}, make(chan struct{})
+	var up sync.WaitGroup
+	up.Go(func() {
+		if t.copy(app, near) != nil || app.CloseWrite() != nil {
+			if app.failed.Load() {
+				drain(ctx, raw, copied)
+			}
+			broken()
+			return
+		}
+		// After TLS close_notify only the TCP close can follow, which means that the router has stopped reading too.
+		_, _ = raw.Read(make([]byte, 1))
+		_ = container.Close()
+	})
+	err := t.copy(near, container)
+	close(copied)
+	// The kernel reports a reset only once. If a write got that error, the read ends with EOF.
+	if err != nil || app.failed.Load() || near.CloseWrite() != nil {
+		drain(ctx, raw, copied)
+		broken()
+	}
+	resetOnClose(raw, false) // a reset would discard the end of the response
+	up.Wait()
+}
+
+// containerWriter records whether a container has stopped accepting data.
+type containerWriter struct {
+	carrier.Conn
+	failed atomic.Bool
+}
+
+func (w *containerWriter) Write(p []byte) (int, error) {
+	n, err := w.Conn.Write(p)
+	w.failed.Store(err != nil)
+	return n, err
+}
+
+func (w *containerWriter) CloseWrite() error {
+	err := w.Conn.CloseWrite()
+	w.failed.Store(err != nil)
+	return err
+}
+
+// drain waits up to drainTime until copied is closed and the kernel has sent all that was written to conn. A reset
+// would discard the rest, such as the response of an app that refused an upload.
+func drain(ctx context.Context, conn net.Conn, copied <-chan struct{}) {
+	ctx, cancel := context.WithTimeout(ctx, drainTime)
+	defer cancel()
+	select {
+	case <-copied:
+	case <-ctx.Done():
+	}
+	for hasUnsent(conn) {
+		if wait.Sleep(ctx, 10*time.Millisecond) != nil {
+			return
+		}
+	}
+}
+
+// hasUnsent reports whether conn is an open TCP connection with data that the kernel has yet to send.
+func hasUnsent(conn net.Conn) (unsent bool) {
+	socket, ok := conn.(syscall.Conn)
+	if !ok {
+		return false
+	}
+	if raw, err := socket.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { // fails only on a closed connection
+			info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+			unsent = err == nil && info.State != unix.BPF_TCP_CLOSE && info.Notsent_bytes > 0
+		})
+	}
+	return unsent
+}
+
+// copy is io.Copy through a buffer that is lent.
+func (t *Server) copy(to io.Writer, from io.Reader) error {
+	buf := t.buffers.Get().(*[]byte)
+	defer t.buffers.Put(buf)
+	// Hidden, for TCPConn's own ways to copy know nothing of our buffers.
+	_, err := io.CopyBuffer(struct{ io.Writer }{to}, struct{ io.Reader }{from}, *buf)
+	return err
+}
+
+// reset closes a connection such that the other side sees that it broke.
+func reset(conn net.Conn) {
+	resetOnClose(conn, true)
+	_ = conn.Close() // nothing is wanted of it any more
+}
+
+// resetOnClose sets whether closing conn sends RST instead of FIN, also when this process is killed. crypto/tls reports
+// a FIN between records as io.EOF, so the router would blame the replica for it and not retry the request.
+// The price is that a kill also discards the unsent end of a response.
+func resetOnClose(conn net.Conn, on bool) {
+	linger := -1
+	if on {
+		linger = 0
+	}
+	if socket, ok := conn.(carrier.Conn); ok {
+		_ = socket.SetLinger(linger) // fails only on a closed connection
+	}
+}

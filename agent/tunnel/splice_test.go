@@ -1,0 +1,41 @@
+package tunnel
+
+import (
+	"io"
+	"net"
+	"testing"
+
+	"paas/identity"
+	"paas/scripts/await"
+)
+
+// An app that refuses an upload responds and closes without reading the rest, which resets its connection.
+func TestAResponseBeforeAResetReachesTheRouter(t *testing.T) {
+	const response, rounds = "413 Content Too Large", 50
+	e := newTwoEnds(t, identity.RoleServer, rounds)
+	up := e.replica("a-1", listenAs(t, func(c *net.TCPConn) {
+		_, _ = io.CopyN(io.Discard, c, 100_000)
+		_, _ = io.WriteString(c, response)
+	}))
+	body := make([]byte, 32<<10)
+	for round := range rounds {
+		conn, err := e.Upstream(t.Context(), up)
+		if err != nil {
+			t.Fatal(err)
+		}
+		refused := make(chan error, 1)
+		go func() {
+			var err error
+			for err == nil {
+				_, err = conn.Write(body)
+			}
+			refused <- err
+		}()
+		got, _ := io.ReadAll(conn)
+		await.Receive(t, "the end of the upload", refused)
+		_ = conn.Close()
+		if string(got) != response {
+			t.Fatalf("round %d: got %q", round, got)
+		}
+	}
+}
