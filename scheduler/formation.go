@@ -90,7 +90,9 @@ func (p *pass) populate(v *appView, version cluster.ReleaseVersion) bool {
 		}
 		v.target, v.releases[version] = r, r
 	}
-	all := slices.Collect(p.state.ReplicasOf(v.app.Name))
+	// Filtering afterwards lets the CPU load many allocations at once. Those of a large cluster are not in its cache.
+	all := slices.AppendSeq(make([]*cluster.Allocation, 0, 64), p.state.AllocationsOf(v.app.Name))
+	all = slices.DeleteFunc(all, func(a *cluster.Allocation) bool { return a.Run != nil })
 	allocs := v.own(all)
 	v.replicas = make([]replica, len(allocs))
 	for i, a := range allocs {
@@ -145,6 +147,9 @@ func (v *appView) buildGroups(w *world) {
 		if g == nil {
 			g = &group{typ: r.a.Type, removed: true}
 			byType[r.a.Type] = g
+		}
+		if g.replicas == nil {
+			g.replicas = make([]*replica, 0, min(g.wanted, len(v.replicas)))
 		}
 		g.replicas = append(g.replicas, r)
 		if rel := v.releases[r.a.Release]; rel != nil && r.a.Live() && !g.removed { // also in a rollback to a release without it

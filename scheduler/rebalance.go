@@ -103,19 +103,21 @@ func (g *group) inPlace() bool {
 // mayBeUneven is a cheap look that misses nothing: whether zones that could have
 // replicas differ by two, or a host has two.
 func (w *world) mayBeUneven(g *group) bool {
-	inZone, onHost := map[string]int{}, map[int]int{}
+	inZone, hosts := map[string]int{}, make([]int, 0, 64) // both usually stay on the stack
 	for i := range g.slots {
 		h := g.slots[i].keeper.host
 		inZone[w.hosts[h].node.Zone]++
-		if onHost[h]++; onHost[h] == unevenBy {
-			return true
-		}
+		hosts = append(hosts, h)
 	}
 	least, most := g.wanted, 0
 	for _, z := range w.zones {
 		least, most = min(least, inZone[z.name]), max(most, inZone[z.name])
 	}
-	return most-least >= unevenBy
+	if most-least >= unevenBy {
+		return true
+	}
+	slices.Sort(hosts)
+	return len(slices.Compact(hosts)) < len(g.slots)
 }
 
 // rebalance plans at most one move for a process type that may be uneven.
@@ -161,12 +163,14 @@ func (p *pass) evenZones(g *group) (from *replica, to int) {
 // evenHosts finds a move from a host to one that has at least two less, in the same
 // zone or in one that has less; nil if there is none.
 func (p *pass) evenHosts(g *group) (from *replica, to int) {
-	hosts := sortedKeys(g.spread.onHost)
-	slices.SortStableFunc(hosts, func(a, b int) int { return cmp.Compare(g.spread.onHost[b], g.spread.onHost[a]) })
-	for _, source := range hosts {
-		if g.spread.onHost[source] < unevenBy {
-			break
+	var crowded []int
+	for host, n := range g.spread.onHost {
+		if n >= unevenBy {
+			crowded = append(crowded, host)
 		}
+	}
+	slices.SortFunc(crowded, func(a, b int) int { return cmp.Or(g.spread.onHost[b]-g.spread.onHost[a], a-b) })
+	for _, source := range crowded {
 		zone := p.world.hosts[source].node.Zone
 		count, live := g.spread.inZone[zone]
 		if !live {
