@@ -141,7 +141,8 @@ func helperCommand(in *command.Invocation) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	helper := "!"
+	// Git appends the action. It calls "store" in every push and waits for it, although paas has nothing to store.
+	helper := `!f() { test "$1" = store || `
 	if files, err := command.OpenSettings(in.Env); err == nil && in.Env("PAAS_HOME") != "" {
 		helper += "PAAS_HOME=" + format.ShellQuote(files.Dir) + " "
 	}
@@ -150,7 +151,7 @@ func helperCommand(in *command.Invocation) (string, error) {
 	if in.Target.Name != "" {
 		helper += " --context " + format.ShellQuote(in.Target.Name)
 	}
-	return helper, nil
+	return helper + ` "$@"; }; f`, nil
 }
 
 // helperProgram returns the shell words that run the program exe. found is the "paas" in the PATH. If that is the same
