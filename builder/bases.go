@@ -187,14 +187,14 @@ func (j *job) fetchBase(ctx context.Context, ref string) (detect.ImageFacts, err
 	if err != nil || local.ID == "" {
 		return j.pullMissing(ctx, ref, err)
 	}
+	if own, err := j.b.isLocalBase(ctx, ref, local); err != nil || own {
+		return local, err
+	}
 	if now := time.Now(); !j.b.due(ref, now, j.req.Renew) {
 		if why := j.b.missed(ref, now, j.req.Renew); why != nil && !j.req.Renew.IsZero() {
 			j.warnStale(ref, why) // the pull was for another app of the same rebuild
 		}
 		return local, nil
-	}
-	if pulled, err := j.b.engine.pulled(ctx, ref); err != nil || !pulled {
-		return local, err
 	}
 	facts, err := j.pull(ctx, ref, "", local.ID)
 	if _, failed := errors.AsType[*pullError](err); failed {

@@ -25,34 +25,40 @@ type origin struct {
 	// Descriptor is set only by containerd's store.
 	Descriptor *struct{}
 	Identity   struct {
-		Pull []struct{ Repository string } // includes the registry, even "docker.io"
+		Pull  []struct{ Repository string } // includes the registry, even "docker.io"
+		Build []struct{}                    // by this engine
 	}
 }
 
 // pulled reports whether the engine pulled ref from the registry that ref names. It is false for an image that was
-// built or loaded locally under that name.
+// built or loaded locally under that name, with the exception that localBases describes.
 func (e *engine) pulled(ctx context.Context, ref string) (bool, error) {
+	o, told, err := e.originOf(ctx, ref)
+	return o.matches(ref, told), err
+}
+
+// originOf returns the engine's record of an image. told is false if the engine is too old to fill in Identity.
+func (e *engine) originOf(ctx context.Context, ref string) (o origin, told bool, err error) {
 	api := e.negotiated.Load().api
 	c, err := docker.Connect()
 	if err != nil {
-		return false, err
+		return o, false, err
 	}
 	defer c.Close() // idle connections only
-	told := api != "" && !versions.LessThan(api, originAPI)
+	told = api != "" && !versions.LessThan(api, originAPI)
 	if told { // originAPI is newer than the client library, which would never negotiate it
 		if err := client.WithVersion(originAPI)(c); err != nil {
-			return false, fmt.Errorf("get the origin of image %s: %w", ref, err)
+			return o, false, fmt.Errorf("get the origin of image %s: %w", ref, err)
 		}
 	}
 	var response bytes.Buffer
 	if _, err := c.ImageInspect(ctx, ref, client.ImageInspectWithRawResponse(&response)); err != nil {
-		return false, unreachable("inspect image "+ref, err)
+		return o, false, unreachable("inspect image "+ref, err)
 	}
-	var o origin
 	if err := json.Unmarshal(response.Bytes(), &o); err != nil {
-		return false, fmt.Errorf("read the origin of image %s: %w", ref, err)
+		return o, false, fmt.Errorf("read the origin of image %s: %w", ref, err)
 	}
-	return o.matches(ref, told), nil
+	return o, told, nil
 }
 
 // registryPortRE matches the host and port of a reference. containerd records only the host.

@@ -59,6 +59,9 @@ func TestFaultEngineFresh(t *testing.T) {
 	if said := m.push(base); strings.Contains(said, "Pulling") {
 		t.Errorf("a registry was asked for an image that is this host's own:\n%s", said)
 	}
+	if out, errs, code := m.paas(base, "rebuild"); code != 0 || strings.Contains(out+errs, "Pulling") {
+		t.Errorf("the image is no longer this host's own after a build has used it: exit %d\n%s%s", code, out, errs)
+	}
 	m.serves("https://base.localhost/", "version=v1")
 
 	m.signalEngine("KILL")

@@ -1,0 +1,25 @@
+package builder
+
+import (
+	"path/filepath"
+	"testing"
+)
+
+func TestABaseStaysLocalUntilItsNameMeansAnotherImage(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "bases.json")
+	for _, step := range []struct {
+		name, ref, id   string
+		seenLocal, want bool
+	}{
+		{"pulled", "base:1", "a", false, false},
+		{"loaded", "base:1", "b", true, true},
+		{"reported as pulled after a build", "base:1", "b", false, true},
+		{"another name", "other:1", "b", false, false},
+		{"pulled by hand", "base:1", "c", false, false},
+	} {
+		restarted := &localBases{file: file}
+		if got, err := restarted.includes(step.ref, step.id, step.seenLocal); got != step.want || err != nil {
+			t.Errorf("%s: got %v, %v", step.name, got, err)
+		}
+	}
+}
