@@ -16,8 +16,8 @@ import (
 	"paas/store/command"
 )
 
-// slowBuildTime is the duration of a stub's build whose file "build" says "slow".
-const slowBuildTime = 10 * time.Second
+// slowBuildTime is the duration of a stub's build whose file "build" contains "slow". It outlasts 2 leader changes.
+const slowBuildTime = 2*stepDownTime + 4*time.Second
 
 func slowSource() map[string]string {
 	return map[string]string{"Procfile": "web: ok\n", "build": "slow"}
@@ -68,7 +68,7 @@ func (b buildBed) deploySlowly(ctx context.Context, client *api.Client) (result 
 func (b buildBed) stepDown() {
 	b.t.Helper()
 	at, _ := b.leader()
-	if err := b.group[at].server.Store.Step(b.t.Context()); err != nil {
+	if err := b.group[at].stepDown(); err != nil {
 		b.t.Fatal(err)
 	}
 }
@@ -217,6 +217,7 @@ func TestBuildsSpreadOverBuildNodesAndReturnToTheirCaches(t *testing.T) {
 		if got := g.slowBuilds(); !slices.Equal(got, []int32{0, 2, 2}) {
 			t.Errorf("the servers run %v builds", got)
 		}
+		passTime(slowBuildTime)
 		for range apps {
 			if err := await.Receive(t, "a deployment ends", done); err != nil {
 				t.Fatal(err)

@@ -25,6 +25,7 @@ import (
 	"paas/scripts/heldport"
 	"paas/server/deploy"
 	"paas/store"
+	"paas/wait"
 )
 
 // group is several servers of one cluster, each with its own agent.
@@ -44,6 +45,21 @@ func newGroupWith(t *testing.T, n int, images func(*stubImages, builder.Config) 
 // steadyLead is Raft's timeout in a group. It outlasts the stalls of a busy machine, so the lead
 // moves only when a test moves it; a server that stops hands it over at once.
 const steadyLead = 3 * time.Second
+
+// stepDownTime limits stepDown. Raft may abandon a transfer after its timeout, so this allows for several.
+const stepDownTime = 4 * steadyLead
+
+// stepDown makes another server the leader if h leads.
+func (h *host) stepDown() (err error) {
+	ctx, cancel := context.WithTimeout(h.t.Context(), stepDownTime)
+	defer cancel()
+	for range wait.Attempts(ctx) {
+		if err = h.server.Store.Step(ctx); err == nil {
+			break
+		}
+	}
+	return err
+}
 
 // growGroup starts first and lets n-1 others with its settings join it.
 func growGroup(t *testing.T, first *host, n int) group {

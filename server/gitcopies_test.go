@@ -159,7 +159,7 @@ func TestLeadChangesDuringAPush(t *testing.T) {
 		t.Fatal(err)
 	}
 	g.await("the push rolls out", func() bool { return strings.Contains(out.String(), "Rolling out v1") })
-	if err := g[first].server.Store.Step(t.Context()); err != nil {
+	if err := g[first].stepDown(); err != nil {
 		t.Fatal(err)
 	}
 	if err := push.Wait(); err == nil {

@@ -19,9 +19,9 @@ func (m *model) labelBuildNode(server, mode int) error {
 
 // deployAcrossLeaders requires that a leader change during a build neither repeats the build nor its release.
 func (m *model) deployAcrossLeaders(app cluster.AppName, _ int) error {
-	old, started, stepped := m.leader().server.Store, m.servers.slowBuilds(), make(chan error)
-	before := old.State().LookupApp(app)
-	time.AfterFunc(slowBuildTime/2, func() { stepped <- old.Step(m.ctx()) })
+	old, started, stepped := m.leader(), m.servers.slowBuilds(), make(chan error)
+	before := old.server.Store.State().LookupApp(app)
+	time.AfterFunc(5*time.Second, func() { stepped <- old.stepDown() })
 	files := map[string]string{"Procfile": fmt.Sprintln("web: ok", m.next()), "build": "slow"}
 	err := cmp.Or(m.build(app, api.DeploySource{Archive: sourceArchive(m.t, files)}), <-stepped)
 	if passTime(5 * steadyLead); cluster.HasCode(err, "build_interrupted") && m.refusesDeployment(app) {

@@ -582,13 +582,7 @@ func (m *model) setSetting(name, value string) error {
 }
 
 func (m *model) changeLeader(int, int) error {
-	return m.withoutEffect(func(old *host) error {
-		if old.server.Store.Step(m.ctx()) == nil {
-			return nil
-		}
-		passTime(steadyLead) // Raft may abandon a transfer
-		return old.server.Store.Step(m.ctx())
-	})
+	return m.withoutEffect((*host).stepDown)
 }
 
 func (m *model) restartLeader(int, int) error {

@@ -150,7 +150,7 @@ func (m *model) openWindow(a, b int) error {
 	return m.checkBackedUp(app, after.Last)
 }
 
-func stepDown(h *host)    { _ = h.server.Store.Step(h.t.Context()) }
+func stepDown(h *host)    { _ = h.stepDown() }
 func restartHost(h *host) { h.stop(); h.start() }
 
 func (m *model) breakBackups(broken bool) {

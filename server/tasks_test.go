@@ -191,7 +191,7 @@ func TestOnlyRecentTasksAreKept(t *testing.T) {
 func (m *model) deployInTask(app cluster.AppName, _ int) error {
 	before := m.leader().server.Store.State().LookupApp(app)
 	task, err := m.client().StartTask(m.ctx(), api.StartTask{Steps: []api.TaskStep{{App: app, Image: &api.DeployImage{Image: "app:1"}}}})
-	if err := cmp.Or(err, m.leader().server.Store.Step(m.ctx())); err != nil {
+	if err := cmp.Or(err, m.leader().stepDown()); err != nil {
 		return err
 	}
 	passTime(5 * steadyLead)
