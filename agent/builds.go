@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -40,20 +39,5 @@ func (a *Agent) serveBuilds(ctx context.Context, l *mesh.Handover) error {
 	return g.Wait()
 }
 
-// serverConn hides TLS from net/http, which would look for a protocol of its own behind the ALPN.
-type serverConn struct {
-	net.Conn
-	closed func()
-}
-
-func (c *serverConn) Close() error {
-	c.closed()
-	return c.Conn.Close()
-}
-
-// handOver passes a connection to l and waits for its end, so that the port can close it if its server is removed.
-func handOver(l *mesh.Handover, conn net.Conn) {
-	closed := make(chan struct{})
-	l.Give(&serverConn{conn, sync.OnceFunc(func() { close(closed) })})
-	<-closed
-}
+// handOver passes a server's connection to l. The worker does not need to know which server it is.
+func handOver(l *mesh.Handover, conn net.Conn) { l.GivePeer(conn, mesh.Peer{}) }

@@ -11,7 +11,6 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"sync"
 	"time"
 
 	"paas/api/mesh"
@@ -62,21 +61,6 @@ func (p *Peering) handle(pattern string, h http.Handler, roles ...identity.Role)
 	})
 }
 
-// peerConn is a connection of a host whose certificate was checked. It hides that it
-// is TLS from net/http, which would look for a protocol of its own behind the ALPN.
-type peerConn struct {
-	net.Conn
-	peer   mesh.Peer
-	once   sync.Once
-	closed chan struct{}
-}
-
-// Close implements net.Conn.
-func (c *peerConn) Close() error {
-	c.once.Do(func() { close(c.closed) })
-	return c.Conn.Close()
-}
-
 type peerKey struct{}
 
 // PeerOf returns the ID and role of the node that sent r, and false if r is not from a node.
@@ -91,15 +75,13 @@ func PeerOf(r *http.Request) (cluster.NodeID, identity.Role, bool) {
 // Serve serves a connection that the cluster port has authenticated.
 func (p *Peering) Serve(conn *tls.Conn, peer mesh.Peer) {
 	p.book.NoteCaller(peer.ID, conn.RemoteAddr())
-	held := &peerConn{Conn: conn, peer: peer, closed: make(chan struct{})}
-	p.web.Give(held)
-	<-held.closed // until then the port may have to close it: when the node is removed
+	p.web.GivePeer(conn, peer)
 }
 
 // Run serves until ctx ends.
 func (p *Peering) Run(ctx context.Context) error {
 	srv := &http.Server{Handler: p.mux, ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
-		return context.WithValue(ctx, peerKey{}, conn.(*peerConn).peer)
+		return context.WithValue(ctx, peerKey{}, conn.(*mesh.PeerConn).Peer)
 	}, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute,
 		ErrorLog: slog.NewLogLogger(p.log.Handler(), slog.LevelDebug)}
 	stop := context.AfterFunc(ctx, func() { _ = srv.Close() }) // peers ask another server, or again
