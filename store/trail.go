@@ -26,6 +26,13 @@ func WithTrail(ctx context.Context, t *Trail) context.Context {
 	return context.WithValue(ctx, trailKey{}, t)
 }
 
+// RecordRefusal records in ctx's Trail that the caller has omitted a proposal because its term as leader has ended.
+func RecordRefusal(ctx context.Context) {
+	if t, ok := ctx.Value(trailKey{}).(*Trail); ok {
+		t.refused.Store(true)
+	}
+}
+
 // recordResult records the result of a proposal in ctx's Trail, or of a read if changes is false.
 func recordResult(ctx context.Context, err error, changes bool) {
 	t, ok := ctx.Value(trailKey{}).(*Trail)

@@ -71,8 +71,8 @@ func (s *Session) build(ctx context.Context, job buildpool.Job, tests Tests) (_ 
 
 	began := time.Now()
 	result, err := d.buildLogged(ctx, r, job, tests)
-	if err != nil && job.HandedOver != nil && job.HandedOver() {
-		return nil, err
+	if job.HandedOver != nil && job.HandedOver() { // the record belongs to the next leader, even after a success
+		return nil, cmp.Or[error](err, control.ErrNotLeading)
 	}
 	if err == nil {
 		recordPhases(r, result, time.Since(began))

@@ -52,9 +52,10 @@ type Deployer struct {
 	testApp   TestAppFunc
 	rehearse  RehearseFunc
 
-	mu      sync.Mutex
-	running map[cluster.BuildID]context.CancelCauseFunc // guarded by mu
-	sources map[string]bool                             // directories of sources in use; guarded by mu
+	mu        sync.Mutex
+	running   map[cluster.BuildID]context.CancelCauseFunc // guarded by mu
+	sources   map[string]bool                             // directories of sources in use; guarded by mu
+	proposals map[chan struct{}]bool                      // each is closed at the end of a Session.propose; guarded by mu
 }
 
 // New returns a Deployer. It starts nothing.
@@ -67,8 +68,9 @@ func New(p *control.Plane, c Config) *Deployer {
 		copies:    &imageCopies{Plane: p, images: c.Images, peers: c.Peers},
 		logCopies: &logCopier{Plane: p, logs: logs, peers: c.Peers, tmp: c.TempDir},
 		spaces:    f.Spaces(), crashLogs: f.CrashLogs(), canaries: f.Canaries(), unplaced: f.Unplaced(), routers: f.RouterStatuses,
-		running: map[cluster.BuildID]context.CancelCauseFunc{},
-		sources: map[string]bool{},
+		running:   map[cluster.BuildID]context.CancelCauseFunc{},
+		sources:   map[string]bool{},
+		proposals: map[chan struct{}]bool{},
 	}
 	d.releaser = &releaser{Deployer: d, assign: f.Assigner(), oneOffs: f.OneOffs(), node: c.Node}
 	return d

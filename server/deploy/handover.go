@@ -60,7 +60,7 @@ func (s *Session) recordStart(ctx context.Context, job *buildpool.Job) error {
 		}
 		c = command.ResumeBuild{By: d.CleanupBy(ctx), ID: orphan, Node: d.Self}
 	}
-	out, err := d.Store.Propose(recording, c)
+	out, err := s.propose(recording, c)
 	if err != nil {
 		return err
 	}
@@ -93,8 +93,11 @@ func (s *Session) storeRequest(ctx context.Context, source *buildpool.Source) (*
 // adopt returns the build that the session continues, or "". It cancels the other resumable builds of the app, which
 // nobody runs because the session has the app's turn.
 func (s *Session) adopt(ctx context.Context, start command.StartBuild) (cluster.BuildID, error) {
-	adopted := s.resumes
-	for b := range s.d.Store.State().Builds(s.App.Name) {
+	adopted, st := s.resumes, s.d.Store.State()
+	if s.termEnded() { // st may have the builds of later leaders
+		return "", notLeading(ctx)
+	}
+	for b := range st.Builds(s.App.Name) {
 		same := start.Resumable && s.Handover == nil && b.Request == nil && b.Commit == start.Commit && b.CreatedBy == s.d.By(ctx).Actor
 		switch {
 		case !b.Resumable || b.ID == adopted:

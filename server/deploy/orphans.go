@@ -36,6 +36,9 @@ type ResumeFunc func(ctx context.Context, s *Session, request cluster.Secret, so
 // TakeOver fails the unfinished builds that cannot be resumed, and queues the others for ResumeBuilds, which must follow
 // unless there is an error. A new leader calls it before it accepts requests. began is the start of its process.
 func (d *Deployer) TakeOver(ctx context.Context, began time.Time) error {
+	if err := d.awaitProposals(ctx); err != nil {
+		return err
+	}
 	st := d.Store.State()
 	var found []orphan
 	for app := range st.Apps() {

@@ -83,7 +83,7 @@ func (s *Session) gateAndCommit(ctx context.Context, a *releaseplan.Artifact, o 
 	if s.Result.Build != "" && ctx.Err() == nil { // like failed tests, it then shows in the history and in alerts
 		reject := command.FinishBuild{By: s.d.By(ctx), ID: s.Result.Build, State: cluster.BuildFailed, Rejected: true,
 			Failure: control.ErrorLine(err)}
-		if _, err := s.d.Store.Propose(ctx, reject); err != nil {
+		if _, err := s.propose(ctx, reject); err != nil {
 			s.d.Log.Warn("failed to record the result of a rehearsal", "app", string(s.App.Name), "err", err)
 		}
 	}

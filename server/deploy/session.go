@@ -48,9 +48,10 @@ func (d *Deployer) Begin(ctx context.Context, r *control.Report, name cluster.Ap
 
 // newSession returns the session of a caller that has the app's turn. It calls leave if there is an error.
 func (d *Deployer) newSession(ctx context.Context, r *control.Report, name cluster.AppName, leave func()) (*Session, error) {
-	var ended <-chan struct{}
-	if term, _ := d.CurrentTerm(); term != nil {
-		ended = term.Done()
+	term, _ := d.CurrentTerm()
+	if term == nil {
+		leave()
+		return nil, notLeading(ctx)
 	}
 	st, app, err := d.FindApp(ctx, name) // the app or the disk space may have gone meanwhile
 	if err := cmp.Or(err, d.CheckRoom()); err != nil {
@@ -59,16 +60,7 @@ func (d *Deployer) newSession(ctx context.Context, r *control.Report, name clust
 	}
 	done := make(chan struct{})
 	return &Session{App: app, Report: r, Result: &api.DeployResult{App: name, URL: d.AppURL(st, name)}, d: d,
-		term: ended, done: done, leave: sync.OnceFunc(func() { close(done); leave() })}, nil
-}
-
-func (s *Session) termEnded() bool {
-	select {
-	case <-s.term:
-		return true
-	default:
-		return false
-	}
+		term: term.Done(), done: done, leave: sync.OnceFunc(func() { close(done); leave() })}, nil
 }
 
 // End gives up the app's turn. Further calls do nothing.
@@ -112,6 +104,9 @@ func (s *Session) Replicate(ctx context.Context, a *releaseplan.Artifact) error 
 
 // Plan plans the release of an artifact in the newest state, and changes nothing.
 func (s *Session) Plan(ctx context.Context, a *releaseplan.Artifact, o releaseplan.Overrides) (*releaseplan.Plan, error) {
+	if s.termEnded() && !s.DryRun { // a later leader may have released the artifact, which would look like a conflict
+		return nil, notLeading(ctx)
+	}
 	st := s.d.Store.State()
 	app := st.LookupApp(s.App.Name)
 	if app == nil || app.Identity() != s.App.Identity() {
@@ -150,7 +145,7 @@ func (s *Session) commit(ctx context.Context, a *releaseplan.Artifact, o release
 	plan, err := s.Plan(ctx, a, o)
 	if err == nil && len(plan.Before) > 0 {
 		for _, c := range plan.Before {
-			if _, err := s.d.Store.Propose(ctx, c); err != nil {
+			if _, err := s.propose(ctx, c); err != nil {
 				return nil, err
 			}
 		}
@@ -159,7 +154,7 @@ func (s *Session) commit(ctx context.Context, a *releaseplan.Artifact, o release
 	if err != nil || plan.Command == nil {
 		return plan, err
 	}
-	out, err := s.d.Store.Propose(ctx, *plan.Command)
+	out, err := s.propose(ctx, *plan.Command)
 	if err != nil {
 		return nil, err
 	}

@@ -74,6 +74,9 @@ func (c FinishBuild) apply(d *cluster.Draft) (Outcome, error) {
 	if found.State == c.State { // the proposer did not hear the first answer
 		return Outcome{Build: c.ID}, errUnchanged
 	}
+	if found.Deployment != "" {
+		return Outcome{}, buildReleased(found)
+	}
 	if c.Rejected && found.State == cluster.BuildSucceeded {
 		endBuild(c.By, d, *found, c.State, c.Failure)
 		return Outcome{Build: c.ID}, nil

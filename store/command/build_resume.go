@@ -88,3 +88,8 @@ func closeBuild(d *cluster.Draft, id cluster.BuildID, deployment cluster.Deploym
 func buildEnded(b *cluster.Build) error {
 	return cluster.Conflict("build_ended", "build %s has already finished", b.ID).Because("its state is %s", b.State)
 }
+
+func buildReleased(b *cluster.Build) error {
+	return cluster.Conflict("build_ended", "build %s has already been released", b.ID).
+		WithHint("see its rollout: paas deployments -a " + string(b.App))
+}

@@ -40,3 +40,12 @@ func TestABuildIsResumableUntilItsRequestHasAResult(t *testing.T) {
 		r.refuse(place("amd64", "a"), cluster.KindConflict, "build_ended")
 	}
 }
+
+func TestAReleasedBuildIsNeitherReleasedAgainNorRejected(t *testing.T) {
+	r, c := withApp(t), release(4)
+	c.Build = r.must(StartBuild{By: by(2), App: "blog", Resumable: true, Request: &cluster.BuildRequest{Source: "s", Data: sealed("d")}}).Build
+	out := r.must(FinishBuild{By: by(3), ID: c.Build, State: cluster.BuildSucceeded, Image: testImage}, c)
+	r.succeed(out)
+	r.refuse(c, cluster.KindConflict, "build_ended")
+	r.refuse(FinishBuild{By: by(6), ID: c.Build, State: cluster.BuildFailed, Rejected: true}, cluster.KindConflict, "build_ended")
+}

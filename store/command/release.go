@@ -183,6 +183,9 @@ func (c CreateRelease) check(s *cluster.State) error {
 	if b.App != c.App || b.State != cluster.BuildSucceeded {
 		return cluster.Conflict("build", "build %s cannot be released", b.ID).Because("it is a %s build of app %s", b.State, b.App)
 	}
+	if b.Deployment != "" {
+		return buildReleased(b)
+	}
 	return nil
 }
 

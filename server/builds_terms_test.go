@@ -1,0 +1,107 @@
+package server
+
+import (
+	"context"
+	"io"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"paas/api"
+	"paas/builder"
+	"paas/cluster"
+	"paas/server/deploy"
+	"paas/wait"
+)
+
+// A holdPoint stops the next call of pass after each call of arm. All servers of a group share it.
+type holdPoint struct {
+	next atomic.Pointer[chan struct{}]
+}
+
+func (p *holdPoint) arm() (release func()) {
+	released := make(chan struct{})
+	p.next.Store(&released)
+	return func() { close(released) }
+}
+
+func (p *holdPoint) reached() bool { return p.next.Load() == nil }
+
+func (p *holdPoint) pass(ctx context.Context) error {
+	if released := p.next.Swap(nil); released != nil && !wait.For(ctx, *released) {
+		return context.Cause(ctx)
+	}
+	return nil
+}
+
+// heldReplication holds a deployment between its build and its release.
+type heldReplication struct {
+	*stubImages
+	point *holdPoint
+}
+
+func (h heldReplication) Ensure(ctx context.Context, _ cluster.Image) error { return h.point.pass(ctx) }
+
+func newBedWithHeldReplication(t *testing.T) (buildBed, *holdPoint) {
+	point := &holdPoint{}
+	g := newGroupWith(t, 3, func(s *stubImages, _ builder.Config) (deploy.Images, error) { return heldReplication{s, point}, nil })
+	g[0].createApp("blog")
+	return buildBed{g, t}, point
+}
+
+// regainLead changes the leader until it is the first server.
+func (b buildBed) regainLead() {
+	b.t.Helper()
+	for range 20 {
+		passTime(time.Second)
+		if at, _ := b.leader(); at == 0 {
+			return
+		}
+		b.stepDown()
+	}
+	b.t.Fatal("the first server does not get the lead")
+}
+
+func (b buildBed) state() *cluster.State {
+	at, _ := b.leader()
+	return b.group[at].server.Store.State()
+}
+
+func TestAnUploadFromAnEarlierTermStartsNoBuild(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		b, done := newBuildBed(t), make(chan error, 1)
+		stall, resume := io.Pipe()
+		archive := sourceArchive(t, slowSource())
+		in := api.DeploySource{Archive: io.MultiReader(io.LimitReader(archive, 20), stall, archive)}
+		go func() { done <- errorOf(b.group[0].client.DeploySource(t.Context(), "blog", in, nil)) }()
+		passTime(time.Second)
+		b.stepDown()
+		b.regainLead()
+		_ = resume.Close()
+		passTime(time.Second)
+		if builds := slices.Collect(b.state().Builds("blog")); len(builds) > 0 {
+			t.Fatalf("the app has the build %+v", builds[0])
+		}
+		if err := <-done; cluster.KindOf(err) != cluster.KindUnavailable {
+			t.Errorf("the client got %v", err)
+		}
+	})
+}
+
+func TestASessionOfAnEarlierTermDoesNotRepeatTheRelease(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		b, point := newBedWithHeldReplication(t)
+		release, result := point.arm(), b.deploySlowly(t.Context(), b.group[0].client)
+		passTime(slowBuildTime)
+		b.await("the image is being replicated", point.reached)
+		b.stepDown()
+		passTime(slowBuildTime)
+		b.await("the next leader has deployed it", func() bool { return b.state().LookupApp("blog").Current == 1 })
+		b.regainLead()
+		release()
+		if res, err := result(); err != nil || res.Release != 1 || b.state().LookupApp("blog").Latest != 1 {
+			t.Errorf("the client got %+v, %v", res, err)
+		}
+	})
+}
