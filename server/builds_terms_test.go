@@ -105,3 +105,26 @@ func TestASessionOfAnEarlierTermDoesNotRepeatTheRelease(t *testing.T) {
 		}
 	})
 }
+
+func TestAResumedDeploymentCanBeCancelledUntilItsRelease(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		b, point := newBedWithHeldReplication(t)
+		defer point.arm()()
+		h := b.group[0]
+		result := b.deploySlowly(t.Context(), h.client)
+		b.stepDown()
+		passTime(slowBuildTime)
+		b.await("the image is being replicated", point.reached)
+		if err := h.client.CancelBuild(t.Context(), "blog", slices.Collect(b.state().Builds("blog"))[0].ID); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := result(); err == nil || b.onlyBuild().State != cluster.BuildCancelled {
+			t.Errorf("the client got %v, and the build is %+v", err, b.onlyBuild())
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), longEnough)
+		defer cancel()
+		if res, _, err := h.deployCtx(ctx, "blog", procfile("web: ok\n")); err != nil || res.Release != 1 {
+			t.Errorf("the next deployment got %+v, %v", res, err)
+		}
+	})
+}

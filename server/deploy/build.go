@@ -61,13 +61,8 @@ func (s *Session) build(ctx context.Context, job buildpool.Job, tests Tests) (_ 
 	if err := s.recordStart(ctx, &job); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	d.track(job.ID, cancel)
-	defer d.untrack(job.ID)
-	if s.termEnded() { // StopBuilds has missed it
-		cancel(control.ErrNotLeading)
-	}
+	ctx, stop := s.stoppable(ctx)
+	defer stop()
 
 	began := time.Now()
 	result, err := d.buildLogged(ctx, r, job, tests)
@@ -203,6 +198,30 @@ func (d *Deployer) finishBuild(ctx context.Context, id cluster.BuildID, result *
 		return fmt.Errorf("record the end of build %s: %w", id, ferr)
 	}
 	return nil
+}
+
+// stoppable returns a context that StopBuild and StopBuilds end for the session's build, even if they came earlier.
+func (s *Session) stoppable(ctx context.Context) (_ context.Context, stop func()) {
+	id := s.Result.Build
+	ctx, cancel := context.WithCancelCause(ctx)
+	s.d.track(id, cancel)
+	if b, _ := s.d.Store.State().Build(id); b != nil && b.State == cluster.BuildCancelled {
+		cancel(errBuildCancelled)
+	} else if s.termEnded() {
+		cancel(control.ErrNotLeading)
+	}
+	return ctx, func() {
+		s.d.untrack(id)
+		cancel(nil)
+	}
+}
+
+// beforeRelease is stoppable for the steps after a build, which a user can cancel if they need no client.
+func (s *Session) beforeRelease(ctx context.Context) (_ context.Context, stop func()) {
+	if s.Handover == nil || s.Result.Build == "" {
+		return ctx, func() {}
+	}
+	return s.stoppable(ctx)
 }
 
 func (d *Deployer) track(id cluster.BuildID, cancel context.CancelCauseFunc) {

@@ -52,14 +52,15 @@ func (d *Deployer) CancelBuild(ctx context.Context, app cluster.AppName, id clus
 	if err != nil {
 		return err
 	}
-	if b.State.Ended() {
+	if b.Settled() {
 		return cluster.Conflict("ended", "build %s cannot be cancelled", id).Because("its state is already %s", b.State)
 	}
 	if !b.Resumable && d.StopBuild(id) {
 		return nil
 	}
 	// The record comes first, so that no later leader resumes the build.
-	_, err = d.Store.Propose(ctx, command.FinishBuild{By: d.By(ctx), ID: id, State: cluster.BuildCancelled, Failure: "cancelled"})
+	_, err = d.Store.Propose(ctx, command.FinishBuild{By: d.By(ctx), ID: id, State: cluster.BuildCancelled, Failure: "cancelled",
+		Rejected: b.Resumable})
 	if err == nil {
 		d.StopBuild(id)
 	}

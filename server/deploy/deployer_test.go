@@ -184,3 +184,28 @@ func TestASessionKeepsItsImagesUntilItEnds(t *testing.T) {
 		}
 	})
 }
+
+func TestASessionProposesNothingInALaterTerm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := controltest.New(t)
+		controltest.CreateApp(t, p, "blog")
+		d, r := newTestDeployer(t, p, nil), control.NewReport(nil)
+		term, end := context.WithCancel(t.Context())
+		defer end()
+		p.BeginTerm(term)
+		s, err := d.Begin(t.Context(), r, "blog")
+		if err != nil {
+			t.Fatal(err)
+		}
+		end()
+		s.End()
+		_, err = d.Begin(t.Context(), r, "blog")
+		controltest.WantError(t, err, cluster.KindUnavailable, "not_leader")
+		p.BeginTerm(t.Context())
+		var trail store.Trail
+		_, err = s.propose(store.WithTrail(t.Context(), &trail), command.StartBuild{By: control.Platform(), App: "blog"})
+		if !errors.Is(err, control.ErrNotLeading) || !trail.Repeatable() {
+			t.Errorf("got %v; the request is repeatable: %v", err, trail.Repeatable())
+		}
+	})
+}

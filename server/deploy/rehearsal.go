@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"paas/api"
@@ -71,12 +72,17 @@ func (d *Deployer) Gate(ctx context.Context, r *control.Report, c command.Create
 
 // gateAndCommit is commit after a rehearsal that the release requires.
 func (s *Session) gateAndCommit(ctx context.Context, a *releaseplan.Artifact, o releaseplan.Overrides) (*releaseplan.Plan, error) {
+	ctx, stop := s.beforeRelease(ctx)
+	defer stop()
 	plan, err := s.Plan(ctx, a, o)
 	if err != nil || plan.Command == nil {
 		return plan, err
 	}
 	end, err := s.d.Gate(ctx, s.Report, *plan.Command, plan.Before...)
 	defer end()
+	if cause := context.Cause(ctx); errors.Is(cause, errBuildCancelled) {
+		return nil, cause
+	}
 	if err == nil {
 		return s.commit(ctx, a, o)
 	}

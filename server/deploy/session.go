@@ -89,6 +89,8 @@ func (s *Session) Replicate(ctx context.Context, a *releaseplan.Artifact) error 
 	if s.DryRun {
 		return nil
 	}
+	ctx, stop := s.beforeRelease(ctx)
+	defer stop()
 	for _, image := range append([]cluster.Image{a.Image}, a.Variants...) {
 		if image.Repository != "" {
 			if err := s.d.images.Ensure(ctx, image); err != nil {

@@ -53,6 +53,7 @@ type FinishBuild struct {
 	Failure string
 	Bases   []cluster.Base `cbor:",omitempty"`
 	// Rejected ends a build again that has succeeded, because it gets no release. Only State and Failure apply.
+	// Such a build can be cancelled only while it is resumable, because no other record tells whether it has a release.
 	Rejected bool `cbor:",omitempty"`
 }
 
@@ -77,7 +78,7 @@ func (c FinishBuild) apply(d *cluster.Draft) (Outcome, error) {
 	if found.Deployment != "" {
 		return Outcome{}, buildReleased(found)
 	}
-	if c.Rejected && found.State == cluster.BuildSucceeded {
+	if c.Rejected && found.State == cluster.BuildSucceeded && (found.Resumable || c.State != cluster.BuildCancelled) {
 		endBuild(c.By, d, *found, c.State, c.Failure)
 		return Outcome{Build: c.ID}, nil
 	}

@@ -17,6 +17,9 @@ func TestABuildIsResumableUntilItsRequestHasAResult(t *testing.T) {
 	for name, end := range map[string]func(cluster.BuildID) Command{
 		"released": func(id cluster.BuildID) Command { c := release(9); c.Build = id; return c },
 		"closed":   func(id cluster.BuildID) Command { return CloseBuild{By: by(9), ID: id} },
+		"cancelled": func(id cluster.BuildID) Command {
+			return FinishBuild{By: by(9), ID: id, State: cluster.BuildCancelled, Rejected: true}
+		},
 		"rejected": func(id cluster.BuildID) Command {
 			return FinishBuild{By: by(9), ID: id, State: cluster.BuildFailed, Rejected: true}
 		},
@@ -35,6 +38,9 @@ func TestABuildIsResumableUntilItsRequestHasAResult(t *testing.T) {
 		b, _ := r.state.Build(id)
 		if !b.Settled() || b.Request != nil || b.Resumes != 1 || b.Node != nodeA || len(b.Builders) != 2 || b.Deployment != out.Deployment {
 			t.Errorf("%s: the build is %+v", name, b)
+		}
+		if name != "cancelled" {
+			r.refuse(FinishBuild{By: by(10), ID: id, State: cluster.BuildCancelled, Rejected: true}, cluster.KindConflict, "build_ended")
 		}
 		r.refuse(ResumeBuild{By: by(10), ID: id}, cluster.KindConflict, "build_ended")
 		r.refuse(place("amd64", "a"), cluster.KindConflict, "build_ended")

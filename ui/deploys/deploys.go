@@ -211,7 +211,7 @@ func showDeploy(ctx context.Context, v *web.Visit) (*web.View, error) {
 
 func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Time) *deployPage {
 	p := &deployPage{App: a, Row: rowOf(d, now)}
-	p.Cancel, p.Built = d.ended().IsZero(), d.Build != nil
+	p.Cancel, p.Built = d.ended().IsZero() || d.Rollout == nil && d.Build.Resumable, d.Build != nil
 	before := "The previous release keeps running."
 	if a.Current == 0 {
 		before = "The app has no release yet."
