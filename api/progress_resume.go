@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"paas/api/rest"
@@ -47,14 +48,32 @@ func (c *Client) progressOfBuild(
 	return res, err
 }
 
-// deploy is like progress for a deployment that the next leader finishes. It follows the build and the rollout there.
+// deploy is like progress for a deployment that the next leader finishes. If ctx ends before the rollout, it returns the
+// error of ctx only when a leader has confirmed that the build will not be deployed.
 func (c *Client) deploy(ctx context.Context, q rest.Request, report func(Progress)) (*DeployResult, error) {
 	report = orDiscard(report)
+	var unreleased *DeployResult
+	res, err := c.followDeployment(ctx, q, func(p Progress) {
+		if p.Resumable != nil {
+			unreleased = p.Resumable
+		} else if p.Result != nil && p.Result.Deployment != "" {
+			unreleased = nil
+		}
+		report(p)
+	})
+	if err != nil && ctx.Err() != nil && unreleased != nil {
+		return unreleased, c.abandonBuild(ctx, unreleased)
+	}
+	return res, err
+}
+
+// followDeployment sends a request, and follows its build and its rollout across leader changes.
+func (c *Client) followDeployment(ctx context.Context, q rest.Request, report func(Progress)) (*DeployResult, error) {
 	return c.progressOfBuild(ctx, q, report, func(res *DeployResult, interrupted error) error {
 		b, err := c.followBuild(ctx, res, report)
 		switch {
 		case ctx.Err() != nil:
-			return c.abandonBuild(ctx, res)
+			return ctx.Err()
 		case err != nil:
 			return interrupted
 		case b.State == cluster.BuildSucceeded:
@@ -68,15 +87,28 @@ func (c *Client) deploy(ctx context.Context, q rest.Request, report func(Progres
 	})
 }
 
-// abandonBuild cancels a build whose client has stopped waiting, as the end of the first request would have.
+// abandonBuild cancels a build whose client has stopped waiting. The end of the request does that only if its leader works.
 func (c *Client) abandonBuild(ctx context.Context, res *DeployResult) error {
 	cancelling, stop := context.WithTimeout(context.WithoutCancel(ctx), abandonTimeout)
 	defer stop()
-	if err := c.CancelBuild(cancelling, res.App, res.Build); err != nil {
-		return cluster.Conflict(CodeBuildContinues, "build %s was not cancelled, and may still be deployed", res.Build).
-			Because("%s", err).WithHint("check it: paas builds -a " + string(res.App))
+	c.Close() // an idle connection may lead to a dead server
+	err := c.CancelBuild(cancelling, res.App, res.Build)
+	if err == nil {
+		return ctx.Err()
 	}
-	return ctx.Err()
+	switch b, unread := c.Build(cancelling, res.App, res.Build); {
+	case unread == nil && b.Deployment != "":
+		return cluster.Conflict(CodeBuildContinues, "build %s was not cancelled", res.Build).Because("its rollout has started").
+			WithHint("check it: paas deployments -a " + string(res.App))
+	case unread == nil && b.Settled():
+		return ctx.Err()
+	}
+	why := err.Error()
+	if cancelling.Err() != nil {
+		why = "no leader has confirmed the cancellation"
+	}
+	return cluster.Conflict(CodeBuildContinues, "build %s may still be deployed", res.Build).Because("%s", why).
+		WithHint(fmt.Sprintf("cancel it: paas builds cancel %s -a %s", res.Build, res.App))
 }
 
 // repeatable is like progress for a request that its caller repeats after an error with CodeBuildContinues.

@@ -107,7 +107,7 @@ var deployCodes = []codeHelp{
 	{"build_time", "A build step exceeded the build time limit.",
 		"Speed up the build, or raise the limit: `paas settings set build-time=40m`"},
 	{"build_nodes", "No node allows the build, or its nodes have failed.", "Check the nodes and their label `builds`: `paas nodes`"},
-	{"build_continues", "The leader changed during a build, which continues.", "Follow it: `paas builds log`"},
+	{"build_continues", "A build continues after a leader change, or could not be cancelled.", "Follow it: `paas builds log`"},
 	{"build_interrupted", "The leader changed during a build, and the next leader did not deploy it.",
 		"Find the reason, and deploy again: `paas builds`"},
 	{"build.architecture", "The build failed for an architecture that the current release has.",
