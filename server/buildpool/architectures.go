@@ -14,6 +14,7 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/server/control"
+	"paas/server/releaseplan"
 )
 
 // Build builds a job for each architecture of its request that has a build node, and returns when this server has the
@@ -75,11 +76,11 @@ func (p *Pool) runsOf(job Job) (runs []*run) {
 }
 
 // architectures returns those to build. The first one is required. For a deployed app it is the one that its volume or its
-// replicas need, unless all nodes of that kind are down. For a new app it is preferably the leader's.
+// replicas need, unless no node of that kind can run it. For a new app it is preferably the leader's.
 func (p *Pool) architectures(st *cluster.State, job Job) []string {
 	wanted := job.Request.Archs
 	archs := slices.DeleteFunc(slices.Clone(wanted), func(arch string) bool {
-		needed := arch == wanted[0] && job.App.Current != 0 && hasLiveNode(st, arch)
+		needed := arch == wanted[0] && job.App.Current != 0 && canRunOn(st, job.App.Name, arch)
 		return !needed && len(scheduler.BuildNodes(st, p.Self, arch, p.healthy)) == 0
 	})
 	if self, err := st.Node(p.Self); err == nil && job.App.Current == 0 {
@@ -96,9 +97,16 @@ func (p *Pool) architectures(st *cluster.State, job Job) []string {
 	return archs
 }
 
-func hasLiveNode(st *cluster.State, arch string) bool {
+// canRunOn reports whether an app's next release may run on a node of an architecture. A node that takes no new replicas
+// counts only if a volume keeps the app there.
+func canRunOn(st *cluster.State, app cluster.AppName, arch string) bool {
+	for _, n := range releaseplan.VolumeNodes(st, app) {
+		if n.Arch == arch && n.State == cluster.NodeUp {
+			return true
+		}
+	}
 	for n := range st.Nodes() {
-		if n.Arch == arch && n.Apps && n.State == cluster.NodeUp {
+		if n.Arch == arch && n.Schedulable() && !n.Reserved() {
 			return true
 		}
 	}

@@ -255,3 +255,24 @@ func TestADeployedAppNeverLosesItsMainArchitecture(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyAVolumeKeepsTheArchitectureOfAClosedNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBed(t)
+		job := b.job(builder.Request{Archs: []string{"arm64", "amd64"}})
+		job.App = &cluster.App{Name: "blog", Current: 1}
+		for _, n := range []cluster.Node{{Cordoned: true}, {Draining: true}} {
+			n.ID, n.Name, n.Arch, n.Apps, n.State = "00000000000000ff", "pi", "arm64", true, cluster.NodeUp
+			for want, volumes := range map[string][]cluster.Volume{
+				"[amd64]":       nil,
+				"[arm64 amd64]": {{ID: "vol-1", App: "blog", Name: "data", Node: n.ID, Process: "web", Path: "/data"}},
+			} {
+				snapshot := b.Store.State().Snapshot()
+				snapshot.Nodes, snapshot.Volumes = append(snapshot.Nodes, n), volumes
+				if got := fmt.Sprint(b.architectures(snapshot.State(), job)); got != want {
+					t.Errorf("a %s node with %d volumes: got %s, want %s", n.Schedule(), len(volumes), got, want)
+				}
+			}
+		}
+	})
+}

@@ -148,7 +148,7 @@ func (r *run) candidates(st *cluster.State) ([]cluster.NodeID, error) {
 	if len(nodes(anyNode)) == 0 {
 		return nil, cluster.Errorf(cluster.KindUnplaceable, "build_nodes", "no %s can run the build", kind).
 			Because("each one has the label builds=off, is cordoned, or needs an upgrade").
-			WithHint("choose a node: paas nodes label NODE builds=on")
+			WithHint("choose a node: paas nodes label NODE builds=on\nor reopen one: paas nodes uncordon NODE")
 	}
 	deadline := r.stuckSince.Add(nodeWait)
 	again := nodes(func(n *cluster.Node) bool {

@@ -21,11 +21,9 @@ func Architectures(st *cluster.State, app *cluster.App) []string {
 	if r, err := st.Release(app.Name, app.Current); err == nil {
 		rank[r.Image.Arch] = 1
 	}
-	for _, v := range slices.AppendSeq(guestVolumes(st, app.Name), st.VolumesOf(app.Name)) {
-		if n, err := st.Node(v.Node); err == nil && v.Attached() {
-			if rank[n.Arch] = 2; n.Reserved() { // the volume keeps its replica there
-				count[n.Arch]++
-			}
+	for _, n := range VolumeNodes(st, app.Name) {
+		if rank[n.Arch] = 2; n.Reserved() { // the volume keeps its replica there
+			count[n.Arch]++
 		}
 	}
 	all := slices.SortedFunc(maps.Keys(count), func(a, b string) int {
@@ -35,6 +33,16 @@ func Architectures(st *cluster.State, app *cluster.App) []string {
 		return all[:min(1, len(all))]
 	}
 	return all
+}
+
+// VolumeNodes returns the node of each volume that an app mounts.
+func VolumeNodes(st *cluster.State, app cluster.AppName) (nodes []*cluster.Node) {
+	for _, v := range slices.AppendSeq(guestVolumes(st, app), st.VolumesOf(app)) {
+		if n, err := st.Node(v.Node); err == nil && v.Attached() {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
 }
 
 // BuildArchitectures returns those of Architectures that have a node for one of the processes of a source. declared may
