@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -126,5 +127,27 @@ func TestAResumedDeploymentCanBeCancelledUntilItsRelease(t *testing.T) {
 		if res, _, err := h.deployCtx(ctx, "blog", procfile("web: ok\n")); err != nil || res.Release != 1 {
 			t.Errorf("the next deployment got %+v, %v", res, err)
 		}
+	})
+}
+
+func TestAFormerLeaderGetsTheWholeLogFromAThirdServer(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		b := newBuildBed(t)
+		result := b.deploySlowly(t.Context(), b.group[1].client)
+		b.group[0].stop()
+		res, err := result()
+		if err != nil {
+			t.Fatal(err)
+		}
+		passTime(time.Second) // the third server copies the log
+		finisher, _ := b.leader()
+		b.group[finisher].stop()
+		b.group[0].start()
+		b.regainLead()
+		var log strings.Builder
+		if err := b.group[0].client.BuildLog(t.Context(), "blog", res.Build, &log); err != nil {
+			t.Fatal(err)
+		}
+		contains(t, log.String(), "compiled slowly")
 	})
 }

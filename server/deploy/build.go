@@ -65,7 +65,7 @@ func (s *Session) build(ctx context.Context, job buildpool.Job, tests Tests) (_ 
 	defer stop()
 
 	began := time.Now()
-	result, err := d.buildLogged(ctx, r, job, tests)
+	result, err := s.buildLogged(ctx, job, tests)
 	if job.HandedOver != nil && job.HandedOver() { // the record belongs to the next leader, even after a success
 		return nil, cmp.Or[error](err, control.ErrNotLeading)
 	}
@@ -107,7 +107,7 @@ func (s *Session) Reuse(ctx context.Context, made *builder.Result) error {
 	if err := s.recordStart(ctx, &job); err != nil {
 		return err
 	}
-	log, err := s.d.logs.create(BuildLogName(job.ID), "app", string(s.App.Name), "build", string(job.ID))
+	log, err := s.d.logs.create(s.logName, "app", string(s.App.Name), "build", string(job.ID))
 	if err == nil {
 		defer log.Close()
 		_, _ = fmt.Fprintln(log, "----->", made.Reason) // a log never fails its build
@@ -125,9 +125,9 @@ func recordPhases(r *control.Report, result *builder.Result, total time.Duration
 }
 
 // buildLogged runs the builder, and sends its output to the build log and to the client.
-func (d *Deployer) buildLogged(ctx context.Context, r *control.Report, job buildpool.Job, tests Tests) (*builder.Result, error) {
-	id, app, req := job.ID, job.App, &job.Request
-	log, err := d.logs.create(BuildLogName(id), "app", string(app.Name), "build", string(id))
+func (s *Session) buildLogged(ctx context.Context, job buildpool.Job, tests Tests) (*builder.Result, error) {
+	d, r, id, app, req := s.d, s.Report, job.ID, job.App, &job.Request
+	log, err := d.logs.create(s.logName, "app", string(app.Name), "build", string(id))
 	if err != nil {
 		return nil, err
 	}

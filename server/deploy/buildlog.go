@@ -38,9 +38,18 @@ type liveLog struct {
 
 func newBuildLogs(dir string) *buildLogs { return &buildLogs{dir: dir, live: map[string]*liveLog{}} }
 
-// BuildLogName returns the file name of a build's log.
+// BuildLogName returns the file name of the log that a build's first leader writes.
 func BuildLogName(id cluster.BuildID) string        { return string(id) + ".log" }
 func releaseLogName(id cluster.DeploymentID) string { return string(id) + ".release.log" }
+
+// resumedLogName returns the file name of a build's log after a number of resumes. Each leader writes the log from its
+// first line under a name of its own, so that no server takes an earlier part for the whole.
+func resumedLogName(id cluster.BuildID, resumes int) string {
+	if resumes == 0 {
+		return BuildLogName(id)
+	}
+	return fmt.Sprintf("%s_%d.log", id, resumes)
+}
 
 func (b *buildLogs) path(name string) string { return filepath.Join(b.dir, name) }
 

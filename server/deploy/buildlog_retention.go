@@ -21,10 +21,11 @@ func (d *Deployer) trimLogs() error {
 	st := d.Store.State()
 	var errs []error
 	for app := range st.Apps() {
-		var builds, commands []string // oldest first
+		var builds []*cluster.Build // oldest first, like commands
+		var commands []string
 		for b := range st.Builds(app.Name) {
 			if b.State.Ended() {
-				builds = append(builds, BuildLogName(b.ID))
+				builds = append(builds, b)
 			}
 		}
 		for x := range st.Deployments(app.Name) {
@@ -32,10 +33,13 @@ func (d *Deployer) trimLogs() error {
 				commands = append(commands, releaseLogName(x.ID))
 			}
 		}
-		for _, names := range [][]string{builds, commands} {
-			for _, name := range names[:max(0, len(names)-keptLogs)] {
-				errs = append(errs, trimLog(d.logs.path(name)))
+		for _, b := range builds[:max(0, len(builds)-keptLogs)] {
+			for resumes := range b.Resumes + 1 {
+				errs = append(errs, trimLog(d.logs.path(resumedLogName(b.ID, resumes))))
 			}
+		}
+		for _, name := range commands[:max(0, len(commands)-keptLogs)] {
+			errs = append(errs, trimLog(d.logs.path(name)))
 		}
 	}
 	return errors.Join(errs...)
@@ -63,6 +67,7 @@ func (d *Deployer) SweepLogs() error {
 		var gone error
 		switch kind {
 		case "log":
+			id, _, _ = strings.Cut(id, "_") // see resumedLogName
 			_, gone = st.Build(cluster.BuildID(id))
 		case "release.log":
 			_, gone = st.Deployment(cluster.DeploymentID(id))

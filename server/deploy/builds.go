@@ -35,16 +35,30 @@ func (d *Deployer) BuildLog(ctx context.Context, app cluster.AppName, id cluster
 	if err != nil {
 		return err
 	}
-	if b.Settled() { // else it is written here
-		if err := d.logCopies.need(ctx, logOfBuild(b), "build "+string(id)); err != nil {
-			return err
-		}
+	if !b.Settled() {
+		return d.followLog(ctx, b, w)
 	}
-	return d.logs.follow(ctx, BuildLogName(id), w, func() (bool, <-chan struct{}) {
+	name, err := d.logCopies.needOfBuild(ctx, b)
+	if err == nil {
+		err = d.logs.follow(ctx, name, w, func() (bool, <-chan struct{}) { return true, nil })
+	}
+	if err == nil && name != logOfBuild(b).name {
+		_, err = io.WriteString(w, " !     this log is incomplete: no reachable server has the part after the leader change\n")
+	}
+	return err
+}
+
+// followLog copies the log that this server writes for a build, or will write when it has resumed the build.
+func (d *Deployer) followLog(ctx context.Context, b *cluster.Build, w io.Writer) error {
+	err := d.logs.follow(ctx, logOfBuild(b).name, w, func() (bool, <-chan struct{}) {
 		st := d.Store.State()
-		b, err := st.Build(id)
-		return err != nil || b.State.Ended(), d.Store.Changed(st.Index())
+		now, err := st.Build(b.ID)
+		return err != nil || now.State.Ended() || now.Resumes != b.Resumes, d.Store.Changed(st.Index())
 	})
+	if now, _ := d.Store.State().Build(b.ID); err == nil && now != nil && now.Resumes != b.Resumes && now.Node == d.Self {
+		return d.followLog(ctx, now, w)
+	}
+	return err
 }
 
 func (d *Deployer) CancelBuild(ctx context.Context, app cluster.AppName, id cluster.BuildID) error {

@@ -209,3 +209,27 @@ func TestASessionProposesNothingInALaterTerm(t *testing.T) {
 		}
 	})
 }
+
+func TestThePartOfALogIsMarkedAndKeptAsLongAsItsBuild(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := controltest.New(t)
+		controltest.CreateApp(t, p, "blog")
+		d := newTestDeployer(t, p, nil)
+		id := controltest.Propose(t, p, command.StartBuild{By: control.Platform(), App: "blog", Resumable: true}).Build
+		for range 2 {
+			controltest.Propose(t, p, command.ResumeBuild{By: control.Platform(), ID: id})
+		}
+		controltest.Propose(t, p, command.FinishBuild{By: control.Platform(), ID: id, State: cluster.BuildFailed})
+		stray := d.logs.path(resumedLogName("b-999", 1))
+		fixture.WriteFile(t, stray, "")
+		fixture.WriteFile(t, d.logs.path(resumedLogName(id, 1)), "begun\n")
+		var log strings.Builder
+		err := errors.Join(d.SweepLogs(), d.BuildLog(t.Context(), "blog", id, &log))
+		if err != nil || !strings.HasPrefix(log.String(), "begun\n !     this log is incomplete") {
+			t.Errorf("got %q, %v", &log, err)
+		}
+		if _, err := os.Stat(stray); err == nil {
+			t.Error("the log of an unknown build is still there")
+		}
+	})
+}

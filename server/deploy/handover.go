@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 
 	"paas/api"
 	"paas/cluster"
@@ -50,13 +49,13 @@ func (s *Session) recordStart(ctx context.Context, job *buildpool.Job) error {
 	defer cancel()
 	start.By = d.By(ctx)
 	var c command.Command = start
+	resumes := 0
 	if orphan != "" {
 		if err := d.Authorize(start); err != nil {
 			return err
 		}
-		// This server may have written a part of the log in an earlier term. The node sends all of it again.
-		if err := os.RemoveAll(d.logs.path(BuildLogName(orphan))); err != nil {
-			return fmt.Errorf("replace the log of build %s: %w", orphan, err)
+		if b, err := d.Store.State().Build(orphan); err == nil {
+			resumes = b.Resumes + 1
 		}
 		c = command.ResumeBuild{By: d.CleanupBy(ctx), ID: orphan, Node: d.Self}
 	}
@@ -64,6 +63,7 @@ func (s *Session) recordStart(ctx context.Context, job *buildpool.Job) error {
 	if err != nil {
 		return err
 	}
+	s.logName = resumedLogName(out.Build, resumes)
 	if job.ID, s.Result.Build = out.Build, out.Build; start.Resumable {
 		job.HandedOver = func() bool { return s.handedOver(ctx) }
 		text := fmt.Sprintf("Starting build %s, which continues if the leader fails", out.Build)

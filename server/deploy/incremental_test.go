@@ -72,7 +72,7 @@ func scanHistory(st *cluster.State) (images map[cluster.Image]bool, logs map[str
 		}
 		for b := range st.Builds(app.Name) {
 			if b.State.Ended() {
-				logs[BuildLogName(b.ID)] = logOfBuild(b)
+				logs[logOfBuild(b).name] = logOfBuild(b)
 			}
 		}
 		for x := range st.Deployments(app.Name) {

@@ -25,7 +25,7 @@ const (
 )
 
 // logNameRE are the files that servers give each other.
-var logNameRE = cluster.Pattern(`^(b-[0-9]{1,20}\.log|d-[0-9]{1,20}\.release\.log)$`)
+var logNameRE = cluster.Pattern(`^(b-[0-9]{1,20}(_[0-9]{1,3})?\.log|d-[0-9]{1,20}\.release\.log)$`)
 
 // logCopier brings the logs of builds and release commands that ended to this
 // server's disk. They are made where the leader is; whoever leads next can show them.
@@ -62,12 +62,10 @@ func (c *logCopier) serveLog(w http.ResponseWriter, r *http.Request) {
 type endedLog struct {
 	name string
 	node cluster.NodeID // where it was written, if that is known
-	// resumed is set if other servers than node may have a part of the log, from their own terms.
-	resumed bool
 }
 
 func logOfBuild(b *cluster.Build) endedLog {
-	return endedLog{BuildLogName(b.ID), b.Node, b.Resumes > 0}
+	return endedLog{resumedLogName(b.ID, b.Resumes), b.Node}
 }
 
 // updatePending adds the logs that have ended in d to pending, and removes those whose record is gone.
@@ -75,10 +73,10 @@ func updatePending(pending map[string]endedLog, d cluster.Diff) {
 	for old, now := range d.Builds() {
 		if now == nil {
 			if _, err := d.New.Build(old.ID); err != nil { // otherwise its app was renamed
-				delete(pending, BuildLogName(old.ID))
+				delete(pending, logOfBuild(old).name)
 			}
 		} else if now.Settled() {
-			pending[BuildLogName(now.ID)] = logOfBuild(now)
+			pending[logOfBuild(now).name] = logOfBuild(now)
 		}
 	}
 	for old, now := range d.Deployments() {
@@ -132,10 +130,6 @@ func (c *logCopier) pass(ctx context.Context, pending map[string]endedLog) bool 
 // bring makes a log be here, if any server has it. Servers in silent are not asked;
 // those that do not answer are added. An error says that one may have it.
 func (c *logCopier) bring(ctx context.Context, l endedLog, silent map[cluster.NodeID]bool) (found bool, err error) {
-	if l.resumed && l.node != c.Self && !silent[l.node] {
-		_, err := c.fetch(ctx, l.node, l.name)
-		silent[l.node] = err != nil
-	}
 	if _, err := os.Stat(c.logs.path(l.name)); err == nil {
 		return true, nil
 	}
@@ -190,12 +184,33 @@ func (c *logCopier) fetch(ctx context.Context, from cluster.NodeID, name string)
 // need is bring for a person who wants to read the log of what ended.
 func (c *logCopier) need(ctx context.Context, l endedLog, of string) error {
 	if _, err := c.bring(ctx, l, map[cluster.NodeID]bool{}); err != nil {
-		why := "the server that stores it is not responding"
-		if l.node != "" {
-			why = "node " + control.NodeName(c.Store.State(), l.node) + " stores it and is not responding"
-		}
-		return cluster.Errorf(cluster.KindUnavailable, "log_away", "the log of %s is unavailable", of).Because("%s", why).
-			WithHint("check which servers are up, then try again: paas nodes").Wrap(err)
+		return c.unavailable(l, of, err)
 	}
 	return nil
+}
+
+// needOfBuild is need for a settled build, and returns the name of its log. If no server provides the last leader's log,
+// that is the newest part from an earlier leader.
+func (c *logCopier) needOfBuild(ctx context.Context, b *cluster.Build) (string, error) {
+	whole, silent := logOfBuild(b), map[cluster.NodeID]bool{}
+	found, err := c.bring(ctx, whole, silent)
+	for resumes := b.Resumes - 1; !found && resumes >= 0; resumes-- {
+		part := endedLog{name: resumedLogName(b.ID, resumes)}
+		if here, _ := c.bring(ctx, part, silent); here { // err already tells of the silent servers
+			return part.name, nil
+		}
+	}
+	if err != nil {
+		return "", c.unavailable(whole, "build "+string(b.ID), err)
+	}
+	return whole.name, nil
+}
+
+func (c *logCopier) unavailable(l endedLog, of string, err error) error {
+	why := "the server that stores it is not responding"
+	if l.node != "" {
+		why = "node " + control.NodeName(c.Store.State(), l.node) + " stores it and is not responding"
+	}
+	return cluster.Errorf(cluster.KindUnavailable, "log_away", "the log of %s is unavailable", of).Because("%s", why).
+		WithHint("check which servers are up, then try again: paas nodes").Wrap(err)
 }

@@ -29,6 +29,7 @@ type Session struct {
 	d       *Deployer
 	term    <-chan struct{} // closed when the term ends in which the session began
 	resumes cluster.BuildID // the build of an earlier leader for which the session was made
+	logName string          // of its build
 	leave   func()
 	done    chan struct{} // closed by End
 }
