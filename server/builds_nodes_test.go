@@ -172,7 +172,11 @@ func TestTheNextLeaderDoesNotDeployWhatIsNoLongerWanted(t *testing.T) {
 			}
 			passTime(time.Second)
 			b.stepDown()
-			passTime(2 * slowBuildTime)
+			b.onlyBuild()
+			if passTime(time.Second); b.group[0].images.slowEnded.Load() != 1 {
+				t.Error("the build still takes a slot on its node")
+			}
+			passTime(slowBuildTime)
 			_, err = result()
 			if build := b.onlyBuild(); err == nil || build.State == cluster.BuildSucceeded || b.group[0].server.Store.State().LookupApp("blog").Latest != 0 {
 				t.Errorf("the client got %v, and the build is %+v", err, build)

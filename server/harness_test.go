@@ -382,11 +382,12 @@ func (n *news) last() api.Progress {
 // command is a script for stubAgent. A file named "build" can make it fail or wait, and one named "allow" has the
 // addresses that web answers.
 type stubImages struct {
-	unpulled string // a prebuilt image that cannot be had
-	mu       sync.Mutex
-	retained map[cluster.Image]bool
-	trimmed  int
-	slow     atomic.Int32 // counts the slow builds that have started
+	unpulled  string // a prebuilt image that cannot be had
+	mu        sync.Mutex
+	retained  map[cluster.Image]bool
+	trimmed   int
+	slow      atomic.Int32 // counts the slow builds that have started
+	slowEnded atomic.Int32
 	// real makes what keeps images; nil keeps none.
 	real     func(*stubImages, builder.Config) (deploy.Images, error)
 	building chan string // if set, told the app of each build that begins to wait
@@ -486,6 +487,7 @@ func (s *stubImages) Build(ctx context.Context, r builder.Request) (*builder.Res
 		return nil, cluster.Errorf(cluster.KindBuildFailed, "build.failed", "the app was not built").Because("main.go:3: syntax error")
 	case "slow":
 		s.slow.Add(1)
+		defer s.slowEnded.Add(1)
 		if err := wait.Sleep(ctx, slowBuildTime); err != nil {
 			return nil, err
 		}

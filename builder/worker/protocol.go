@@ -70,7 +70,8 @@ type Node interface {
 	// Follow calls take for each event from a position on, and returns nil after the End.
 	Follow(ctx context.Context, id string, from int, take func(Event) error) error
 	Answer(ctx context.Context, id string, a Answer) error
-	// Remove cancels a build, and drops its output and result.
+	// Remove cancels a build, and drops its output and result. It also removes the builds whose ID begins with id and a
+	// hyphen, so the caller need not know the rest.
 	Remove(ctx context.Context, id string) error
 }
 

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"time"
 
@@ -78,7 +79,7 @@ func (w *Worker) Start(ctx context.Context, id string, order Order, source io.Re
 		return nil
 	}
 	ctx, cancel := context.WithCancelCause(context.Background())
-	j := newJob(cancel, func() { w.remove(id) })
+	j := newJob(cancel, func() { _ = w.Remove(ctx, id) }) // it never fails
 	w.jobs[id] = j
 	order.Request = j.complete(order.Request, dir)
 	w.running.Go(func() {
@@ -154,15 +155,13 @@ func (w *Worker) Answer(_ context.Context, id string, a Answer) error {
 }
 
 func (w *Worker) Remove(_ context.Context, id string) error {
-	w.remove(id)
-	return nil
-}
-
-func (w *Worker) remove(id string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if j := w.jobs[id]; j != nil {
-		j.drop()
-		delete(w.jobs, id)
+	for name, j := range w.jobs {
+		if name == id || strings.HasPrefix(name, id+"-") {
+			j.drop()
+			delete(w.jobs, name)
+		}
 	}
+	return nil
 }

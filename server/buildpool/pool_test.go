@@ -22,6 +22,7 @@ import (
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // buildFunc stands for the builder of a node.
@@ -221,10 +222,12 @@ func TestANewLeaderRejoinsOnlyABuildOfTheSameInputs(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			b := newBed(t)
-			var starts atomic.Int32
+			var starts, finished atomic.Int32
 			b.addAgent("amd64", func(ctx context.Context, _ builder.Request) (*builder.Result, error) {
 				starts.Add(1)
-				time.Sleep(time.Minute)
+				if wait.Sleep(ctx, time.Minute) == nil {
+					finished.Add(1)
+				}
 				return &builder.Result{}, ctx.Err()
 			})
 			first, second := b.job(builder.Request{}), b.job(builder.Request{})
@@ -237,8 +240,8 @@ func TestANewLeaderRejoinsOnlyABuildOfTheSameInputs(t *testing.T) {
 			}
 			controltest.Propose(t, b.Plane, command.ResumeBuild{By: control.Platform(), ID: id})
 			c.change(t, &second.Request)
-			if _, err := b.Build(t.Context(), second); err != nil || starts.Load() != c.starts {
-				t.Errorf("after a change of %s: %d starts, %v", name, starts.Load(), err)
+			if _, err := b.Build(t.Context(), second); err != nil || starts.Load() != c.starts || finished.Load() != 1 {
+				t.Errorf("after a change of %s: %d starts, %d finished, %v", name, starts.Load(), finished.Load(), err)
 			}
 		})
 	}

@@ -38,10 +38,7 @@ type attempt struct {
 }
 
 func (r *run) newAttempt(ctx context.Context, node cluster.NodeID) (a *attempt, err error) {
-	a = &attempt{run: r, node: node, worker: worker.Client{Transport: r.config.Transport, Node: node}, order: r.orderFor(node)}
-	if node == r.Self {
-		a.worker = r.worker
-	}
+	a = &attempt{run: r, node: node, worker: r.workerOf(node), order: r.orderFor(node)}
 	if a.source, err = r.job.Source.Archive(ctx); err != nil {
 		return nil, err
 	}
@@ -87,6 +84,7 @@ func (r *run) rejoin(ctx context.Context, node cluster.NodeID) (*builder.Result,
 	r.request.Step("Reconnecting to the build on node " + control.NodeName(r.Store.State(), node))
 	result, err := a.finish(ctx)
 	if e, ok := errors.AsType[*nodeError](err); ok && errors.Is(e.err, worker.ErrUnknown) {
+		a.id = string(r.job.ID) // so that remove also ends a build of other inputs
 		return nil, errNotRunning
 	}
 	return result, err
@@ -96,9 +94,27 @@ func (a *attempt) remove(ctx context.Context) {
 	if a.job.HandedOver != nil && a.job.HandedOver() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removeTime)
+	a.removeFrom(context.WithoutCancel(ctx), a.node, a.id)
+}
+
+// Abandon ends what an earlier leader has started for a build on its nodes, whose slots the queue counts as free.
+func (p *Pool) Abandon(ctx context.Context, b *cluster.Build) {
+	for _, x := range b.Builders {
+		p.removeFrom(ctx, x.Node, string(b.ID))
+	}
+}
+
+func (p *Pool) removeFrom(ctx context.Context, node cluster.NodeID, id string) {
+	ctx, cancel := context.WithTimeout(ctx, removeTime)
 	defer cancel()
-	_ = a.worker.Remove(ctx, a.id) // see removeTime
+	_ = p.workerOf(node).Remove(ctx, id) // see removeTime
+}
+
+func (p *Pool) workerOf(node cluster.NodeID) worker.Node {
+	if node == p.Self {
+		return p.worker
+	}
+	return worker.Client{Transport: p.config.Transport, Node: node}
 }
 
 // finish follows the build to its end, and copies its images.

@@ -37,7 +37,8 @@ type Deployer struct {
 	images    Images
 	pool      *buildpool.Pool
 	stored    *sourcestore.Store
-	orphans   []orphan // from TakeOver to ResumeBuilds
+	orphans   []orphan         // from TakeOver to ResumeBuilds
+	failed    []*cluster.Build // the builds that TakeOver has ended, until ResumeBuilds
 	copies    *imageCopies
 	queue     *Queue
 	logs      *buildLogs

@@ -58,6 +58,7 @@ func (d *Deployer) TakeOver(ctx context.Context, began time.Time) error {
 			if err := d.endOrphan(ctx, b.ID, cluster.BuildFailed, why); err != nil {
 				return err
 			}
+			d.failed = append(d.failed, b)
 		}
 	}
 	for i, o := range found {
@@ -85,7 +86,12 @@ func (d *Deployer) endOrphan(ctx context.Context, id cluster.BuildID, state clus
 // ResumeBuilds finishes the builds that TakeOver has found, or returns when ctx ends.
 func (d *Deployer) ResumeBuilds(ctx context.Context, resume ResumeFunc) {
 	var all sync.WaitGroup
+	for _, b := range d.failed {
+		all.Go(func() { d.pool.Abandon(ctx, b) })
+	}
+	d.failed = nil
 	for _, o := range d.orphans {
+		all.Go(func() { d.abandonWhenSettled(ctx, o.Build) })
 		all.Go(func() {
 			why := "the leader changed, and the deployment was not repeated"
 			if o.ticket != nil {
@@ -106,6 +112,17 @@ func (d *Deployer) ResumeBuilds(ctx context.Context, resume ResumeFunc) {
 		})
 	}
 	all.Wait()
+}
+
+// abandonWhenSettled frees the nodes of an orphan, which may end without a session that has reconnected to them.
+func (d *Deployer) abandonWhenSettled(ctx context.Context, b *cluster.Build) {
+	settled := func(st *cluster.State) (bool, error) {
+		now, _ := st.Build(b.ID)
+		return now == nil || now.Settled(), nil
+	}
+	if d.Until(ctx, settled) == nil {
+		d.pool.Abandon(ctx, b)
+	}
 }
 
 func (d *Deployer) resume(ctx context.Context, o orphan, resume ResumeFunc) (err error) {
