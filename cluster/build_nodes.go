@@ -25,5 +25,10 @@ func (n *Node) BuildMode() string {
 // IsBuildNode reports whether an operator has chosen n for builds.
 func (n *Node) IsBuildNode() bool { return n.BuildMode() == BuildsOnly || n.BuildMode() == BuildsOn }
 
+// OpenForBuilds reports whether n can take builds from another node, regardless of its label and its health.
+func (n *Node) OpenForBuilds() bool {
+	return n.Schedule() == ScheduleOpen && (n.Apps || n.Server) && n.FeatureLevel >= LevelBuildNodes
+}
+
 // Reserved reports whether n is reserved for builds.
 func (n *Node) Reserved() bool { return n.BuildMode() == BuildsOnly }

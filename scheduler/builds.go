@@ -19,8 +19,7 @@ func BuildNodes(s *cluster.State, leader cluster.NodeID, arch string, usable fun
 		if n.BuildMode() == cluster.BuildsOff || arch != "" && n.Arch != "" && n.Arch != arch || !usable(n) {
 			continue
 		}
-		open := n.Schedule() == cluster.ScheduleOpen && (n.Apps || n.Server) &&
-			min(n.FeatureLevel, s.Settings().FeatureLevel) >= cluster.LevelBuildNodes
+		open := n.OpenForBuilds() && s.Settings().FeatureLevel >= cluster.LevelBuildNodes
 		group := others
 		switch {
 		case open && n.IsBuildNode():

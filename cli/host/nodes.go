@@ -270,6 +270,9 @@ func labelNode(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
+	if _, labelled := set[cluster.LabelBuilds]; labelled || slices.Contains(unset, cluster.LabelBuilds) {
+		defer warnOfNoBuildNode(ctx, in, &n.Node)
+	}
 	return in.Print(n, func(o *display.Output) {
 		var all []string
 		for _, k := range slices.Sorted(maps.Keys(n.AllLabels)) {
