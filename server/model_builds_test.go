@@ -13,7 +13,7 @@ import (
 // labelBuildNode leaves the first server without a label, so that one can always build.
 func (m *model) labelBuildNode(server, mode int) error {
 	m.frozen = true
-	labels := map[string]string{cluster.LabelBuilds: pick([]string{cluster.BuildsOn, cluster.BuildsOff}, mode)}
+	labels := map[string]string{cluster.LabelBuilds: pick([]string{cluster.BuildsOn, cluster.BuildsOff, cluster.BuildsOnly}, mode)}
 	return errorOf(m.client().UpdateNode(m.ctx(), string(pick(m.servers[1:], server).server.Self), api.UpdateNode{SetLabels: labels}))
 }
 
