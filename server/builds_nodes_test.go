@@ -212,7 +212,7 @@ func TestBuildsSpreadOverBuildNodesAndReturnToTheirCaches(t *testing.T) {
 		g := newGroup(t, 3)
 		g[1].labelBuilds("on")
 		g[2].labelBuilds("only")
-		apps, done := []cluster.AppName{"app-a", "app-b", "app-c", "app-d", "app-e"}, make(chan error)
+		apps, done := []cluster.AppName{"app-a", "app-b", "app-c", "app-d", "app-e"}, make(chan error, 5)
 		for _, app := range apps {
 			g[0].createApp(app)
 			go func() { _, _, err := g[0].deploy(app, slowSource()); done <- err }()
@@ -220,6 +220,14 @@ func TestBuildsSpreadOverBuildNodesAndReturnToTheirCaches(t *testing.T) {
 		passTime(slowBuildTime / 2)
 		if got := g.slowBuilds(); !slices.Equal(got, []int32{0, 2, 2}) {
 			t.Errorf("the servers run %v builds", got)
+		}
+		page, err := g[1].client.ListBuilds(t.Context(), api.BuildQuery{})
+		queued := slices.DeleteFunc(page.Items, func(b cluster.Build) bool { return !b.Queued })
+		if err != nil || len(queued) != 1 {
+			t.Fatalf("the queued builds are %+v, %v", queued, err)
+		}
+		if own, err := g[1].client.Builds(t.Context(), queued[0].App); err != nil || !own[0].Queued || own[0].State != cluster.BuildRunning {
+			t.Errorf("the app lists %+v, %v", own, err)
 		}
 		passTime(slowBuildTime)
 		for range apps {
@@ -242,7 +250,7 @@ func TestBuildsSpreadOverBuildNodesAndReturnToTheirCaches(t *testing.T) {
 		for _, h := range g {
 			h.labelBuilds("off")
 		}
-		_, _, err := g[0].deploy(apps[0], slowSource())
+		_, _, err = g[0].deploy(apps[0], slowSource())
 		contains(t, fmt.Sprint(err), "each one has the label builds=off")
 	})
 }

@@ -45,7 +45,7 @@ func listBuilds(ctx context.Context, in *command.Invocation) error {
 			if b.Failure != "" {
 				note = b.Failure
 			}
-			rows = append(rows, []string{string(b.ID), o.State(buildState(b.State)), b.Method, shortHash(b.Commit),
+			rows = append(rows, []string{string(b.ID), buildStateCell(o, &b), b.Method, shortHash(b.Commit),
 				format.Elapsed(took), display.Ago(b.CreatedAt), format.OneLine(note), baseText(b.Bases)})
 		}
 		if len(rows) == 0 {
@@ -70,6 +70,14 @@ func baseText(bases []cluster.Base) string {
 		text += fmt.Sprintf(" +%d", more)
 	}
 	return format.OneLine(text)
+}
+
+// buildStateCell shows the queue only on a terminal, because scripts wait while a build is "running".
+func buildStateCell(o *display.Output, b *cluster.Build) string {
+	if b.Queued && o.OutTTY {
+		return o.State(display.Busy, "queued")
+	}
+	return o.State(buildState(b.State))
 }
 
 func buildState(s cluster.BuildState) (display.Glyph, string) {

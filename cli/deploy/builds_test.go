@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -20,5 +21,13 @@ func TestBaseTextNamesTheBaseImages(t *testing.T) {
 		if got := baseText(bases); got != want {
 			t.Errorf("%v: %q, want %q", bases, got, want)
 		}
+	}
+}
+
+func TestOnlyATerminalShowsABuildAsQueued(t *testing.T) {
+	b := &cluster.Build{State: cluster.BuildRunning, Queued: true}
+	shown, piped := buildStateCell(&display.Output{OutTTY: true}, b), buildStateCell(&display.Output{}, b)
+	if !strings.HasSuffix(shown, " queued") || piped != "running" {
+		t.Errorf("a terminal shows %q, and a pipe gets %q", shown, piped)
 	}
 }

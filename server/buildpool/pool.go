@@ -60,6 +60,13 @@ func (p *Pool) Part() control.Part {
 // FailLocal ends the builds of this server's worker with cause.
 func (p *Pool) FailLocal(cause error) { p.worker.Fail(cause) }
 
+// Describe returns a copy of a build's record with Queued set.
+func (p *Pool) Describe(b *cluster.Build) cluster.Build {
+	described := *b
+	described.Queued = b.State == cluster.BuildRunning && p.queue.waits(b.ID)
+	return described
+}
+
 // A Job is the build of an app for all of its architectures.
 type Job struct {
 	// ID need not be in the state.

@@ -20,6 +20,7 @@ type queue struct {
 
 // ticket is a place in the queue, which a build keeps when it is repeated.
 type ticket struct {
+	job    cluster.BuildID
 	build  scheduler.QueuedBuild // guarded by queue.mu
 	placed chan struct{}         // capacity 1; signals that the build has a node
 }
@@ -27,8 +28,8 @@ type ticket struct {
 func newQueue() *queue { return &queue{served: map[string]int{}} }
 
 // join adds a build. The caller must call leave.
-func (q *queue) join(b scheduler.QueuedBuild) *ticket {
-	t := &ticket{build: b, placed: make(chan struct{}, 1)}
+func (q *queue) join(job cluster.BuildID, b scheduler.QueuedBuild) *ticket {
+	t := &ticket{job: job, build: b, placed: make(chan struct{}, 1)}
 	q.update(func() { q.tickets = append(q.tickets, t) })
 	return t
 }
@@ -44,6 +45,14 @@ func (q *queue) request(t *ticket, nodes []cluster.NodeID) cluster.NodeID {
 		q.dispatch()
 	}
 	return t.build.Node
+}
+
+// waits reports whether a job is in the queue, and has a node for none of its architectures.
+func (q *queue) waits(job cluster.BuildID) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return slices.ContainsFunc(q.tickets, func(t *ticket) bool { return t.job == job }) &&
+		!slices.ContainsFunc(q.tickets, func(t *ticket) bool { return t.job == job && t.build.Node != "" })
 }
 
 // vacate frees the slot of a build, which then waits for its next request.

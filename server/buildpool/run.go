@@ -49,7 +49,7 @@ func (e *nodeError) Error() string { return control.FailureText(e.err) }
 // build waits for a node and builds there, and repeats both if the node fails.
 func (r *run) build(ctx context.Context) (*builder.Result, error) {
 	queued := r.queued(r.Store.State())
-	t := r.queue.join(queued)
+	t := r.queue.join(r.job.ID, queued)
 	defer r.queue.leave(t)
 	r.failedAt = map[cluster.NodeID]time.Time{}
 	node, attempt := queued.Node, r.rejoin

@@ -9,12 +9,14 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/appcache"
+	"paas/server/buildpool"
 	"paas/server/control"
 )
 
 // buildListService implements api.BuildListService.
 type buildListService struct {
 	*control.Plane
+	pool   *buildpool.Pool
 	builds appcache.Lazy[[]listedBuild]
 }
 
@@ -39,7 +41,8 @@ func (s *buildListService) ListBuilds(ctx context.Context, q api.BuildQuery) (p 
 	if err != nil {
 		return p, err
 	}
-	return s.list(st, rest.ActorFrom(ctx).EffectiveRights(), q)
+	p, err = s.list(st, rest.ActorFrom(ctx).EffectiveRights(), q)
+	return paging.Map(p, func(b cluster.Build) cluster.Build { return s.pool.Describe(&b) }), err
 }
 
 func (s *buildListService) list(st *cluster.State, rights cluster.Rights, q api.BuildQuery) (paging.Page[cluster.Build], error) {

@@ -91,7 +91,7 @@ func (d *Deployer) Part() control.Part {
 			control.ServerRoute("GET /logs/{name}", d.logCopies.serveLog),
 		},
 		API: func(s *api.Services) {
-			s.BuildLists, s.Diagnoses = &buildListService{Plane: d.Plane}, d
+			s.BuildLists, s.Diagnoses = &buildListService{Plane: d.Plane, pool: d.pool}, d
 		},
 	}
 }

@@ -48,6 +48,9 @@ func (d *deploy) state() (health.Condition, string) {
 	if d.Rollout == nil {
 		switch d.Build.State {
 		case cluster.BuildRunning:
+			if d.Build.Queued {
+				return health.Changing, "queued"
+			}
 			return health.Changing, "building"
 		case cluster.BuildCancelled:
 			return health.Off, "cancelled"
@@ -114,10 +117,12 @@ type deployRow struct {
 	CommitInfo *cluster.CommitInfo // nil unless a commit was built
 	// CanRollBack is set if the app can be rolled back to Release.
 	CanRollBack bool
+	// Queued makes the page poll, because a build may leave the queue without a change of the state.
+	Queued bool
 }
 
 func rowOf(d *deploy, now time.Time) deployRow {
-	r := deployRow{ID: d.ID, At: d.begun()}
+	r := deployRow{ID: d.ID, At: d.begun(), Queued: d.Build != nil && d.Build.Queued}
 	r.Condition, r.Word = d.state()
 	switch {
 	case d.Release != nil:
@@ -245,7 +250,9 @@ func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Tim
 	case health.Changing:
 		p.Heading, p.Line = fmt.Sprintf("%s is rolling out: %d of %s", name, ready, humanize.Replicas(a.Wanted)),
 			"Replicas get requests once they are healthy."
-		if d.Rollout == nil {
+		if d.Rollout == nil && d.Build.Queued {
+			p.Heading, p.Line = "Queued", "The build starts when a build node is free."
+		} else if d.Rollout == nil {
 			p.Heading, p.Line = "Building", "The rollout starts after the build."
 		}
 	default:

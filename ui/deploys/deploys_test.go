@@ -38,3 +38,10 @@ func TestDeploysJoinBuildsAndRollouts(t *testing.T) {
 		}
 	}
 }
+
+func TestABuildThatWaitsIsShownAsQueued(t *testing.T) {
+	d := deploy{Build: &cluster.Build{State: cluster.BuildRunning, Queued: true}}
+	if condition, word := d.state(); condition != health.Changing || word != "queued" {
+		t.Errorf("got %v, %q", condition, word)
+	}
+}
