@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"time"
 
@@ -38,6 +37,3 @@ func (a *Agent) serveBuilds(ctx context.Context, l *mesh.Handover) error {
 	})
 	return g.Wait()
 }
-
-// handOver passes a server's connection to l. The worker does not need to know which server it is.
-func handOver(l *mesh.Handover, conn net.Conn) { l.GivePeer(conn, mesh.Peer{}) }

@@ -38,6 +38,6 @@ func (a *Agent) protocols(ctx context.Context, web, builds *mesh.Handover) []mes
 	return []mesh.Protocol{{ALPN: []string{mesh.ALPNTunnel}, Roles: []identity.Role{identity.RoleServer, identity.RoleAgent},
 		Serve: func(conn *tls.Conn, from mesh.Peer) { a.ServeTunnel(ctx, conn, from) }},
 		{ALPN: []string{mesh.ALPNPeer}, Roles: []identity.Role{identity.RoleServer},
-			Serve: func(conn *tls.Conn, _ mesh.Peer) { handOver(builds, conn) }},
+			Serve: func(conn *tls.Conn, peer mesh.Peer) { builds.GivePeer(conn, peer) }},
 		{ALPN: []string{"http/1.1", ""}, Serve: func(conn *tls.Conn, _ mesh.Peer) { web.Give(conn) }}}
 }
