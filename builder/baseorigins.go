@@ -15,46 +15,55 @@ import (
 	"paas/builder/detect"
 )
 
-// localBases records the base images that were built or loaded on this host. containerd's store reports such an image
+// baseOrigins records whether base images were built or loaded on this host. containerd's store reports such an image
 // as pulled once a build has used it, and a refresh would then replace it with whatever a registry has under that name.
 // It is safe for concurrent use.
-type localBases struct {
-	file string     // maps each name to an image ID
+type baseOrigins struct {
+	file string
 	mu   sync.Mutex // guards the file
 }
 
-// includes reports whether the image with that name and ID is local, which it is for good once seenLocal has been set.
-func (l *localBases) includes(ref, id string, seenLocal bool) (bool, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	all := map[string]string{}
-	data, err := os.ReadFile(l.file)
+// baseOrigin describes the image that had a name at the last build.
+type baseOrigin struct {
+	ID    string `json:"id"`
+	Local bool   `json:"local"`
+}
+
+// isLocal returns the recorded origin of an image. It calls ask only if the name has not meant that image before.
+func (o *baseOrigins) isLocal(name, id string, ask func() (local bool, err error)) (bool, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	all := map[string]baseOrigin{}
+	data, err := os.ReadFile(o.file)
 	if err == nil {
 		err = json.Unmarshal(data, &all)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return false, fmt.Errorf("read the list of local base images %s: %w", l.file, err)
+		return false, fmt.Errorf("read the origins of base images from %s: %w", o.file, err)
 	}
-	if all[ref] == id || !seenLocal {
-		return all[ref] == id, nil
+	if all[name].ID == id {
+		return all[name].Local, nil
 	}
-	all[ref] = id
+	local, err := ask()
+	if err != nil {
+		return false, err
+	}
+	all[name] = baseOrigin{id, local}
 	if data, err = json.Marshal(all); err != nil {
 		return false, err
 	}
-	return true, atomicfile.Write(l.file, data, 0o600)
+	return local, atomicfile.Write(o.file, data, 0o600)
 }
 
 // isLocalBase reports whether the engine's image for ref was built or loaded here. It must precede each build on it.
 func (b *Builder) isLocalBase(ctx context.Context, ref string, image detect.ImageFacts) (bool, error) {
-	o, told, err := b.engine.originOf(ctx, ref)
-	if err != nil {
-		return false, err
+	ask := func() (bool, error) {
+		o, told, err := b.engine.originOf(ctx, ref)
+		return !o.matches(ref, told) || len(o.Identity.Build) > 0, err
 	}
-	local := !o.matches(ref, told) || len(o.Identity.Build) > 0
 	name, err := reference.ParseDockerRef(ref)
-	if o.Descriptor == nil || err != nil {
-		return local, nil // other stores remember the origin, and an ID names no registry
+	if err != nil || !b.engine.containerd.Load() { // an ID names no registry, and other stores remember the origin
+		return ask()
 	}
-	return b.localBases.includes(name.String(), image.ID, local)
+	return b.origins.isLocal(name.String(), image.ID, ask)
 }

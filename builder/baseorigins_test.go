@@ -17,8 +17,9 @@ func TestABaseStaysLocalUntilItsNameMeansAnotherImage(t *testing.T) {
 		{"another name", "other:1", "b", false, false},
 		{"pulled by hand", "base:1", "c", false, false},
 	} {
-		restarted := &localBases{file: file}
-		if got, err := restarted.includes(step.ref, step.id, step.seenLocal); got != step.want || err != nil {
+		restarted := &baseOrigins{file: file}
+		ask := func() (bool, error) { return step.seenLocal, nil }
+		if got, err := restarted.isLocal(step.ref, step.id, ask); got != step.want || err != nil {
 			t.Errorf("%s: got %v, %v", step.name, got, err)
 		}
 	}

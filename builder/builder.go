@@ -164,19 +164,19 @@ type Result struct {
 
 // Builder builds images and keeps them. Its methods may be called concurrently.
 type Builder struct {
-	config     Config
-	logger     *slog.Logger
-	engine     *engine
-	registry   *registry.Registry
-	slots      chan struct{} // a build puts one in and takes it out
-	dirty      chan struct{} // capacity 1: a collection failed and has to be tried again
-	active     atomic.Int32  // builds under way
-	binary     binaryHash
-	private    *privateImages
-	localBases *localBases
-	retries    packageRetries
-	cacheUses  *cacheJournal
-	unlimited  sync.Once // says once that steps have no limits
+	config    Config
+	logger    *slog.Logger
+	engine    *engine
+	registry  *registry.Registry
+	slots     chan struct{} // a build puts one in and takes it out
+	dirty     chan struct{} // capacity 1: a collection failed and has to be tried again
+	active    atomic.Int32  // builds under way
+	binary    binaryHash
+	private   *privateImages
+	origins   *baseOrigins
+	retries   packageRetries
+	cacheUses *cacheJournal
+	unlimited sync.Once // says once that steps have no limits
 
 	mu     sync.Mutex
 	later  bool                       // the last collection left what was fresh or in use
@@ -207,7 +207,7 @@ func New(c Config) (*Builder, error) {
 		return nil, err
 	}
 	b.private = &privateImages{file: filepath.Join(c.Dir, "private-images.json")}
-	b.localBases = &localBases{file: filepath.Join(c.Dir, "local-bases.json")}
+	b.origins = &baseOrigins{file: filepath.Join(c.Dir, "base-origins.json")}
 	b.retries = packageRetries{dir: filepath.Join(c.Dir, "package-retries")}
 	b.cacheUses = &cacheJournal{file: filepath.Join(c.Dir, "build-cache.json")}
 	return b, nil

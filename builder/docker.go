@@ -131,6 +131,7 @@ func (e *engine) facts(ctx context.Context, ref string, options ...client.ImageI
 	if err != nil {
 		return detect.ImageFacts{}, false, unreachable("inspect image "+ref, err)
 	}
+	e.containerd.Store(in.Descriptor != nil)
 	facts = detect.ImageFacts{ID: in.ID, Digest: digestIn(in.RepoDigests, ref), Arch: in.Architecture, SizeBytes: in.Size}
 	facts.Names = slices.Concat(in.RepoTags, in.RepoDigests)
 	if in.Config == nil {
@@ -162,6 +163,9 @@ type imageLocation struct {
 
 // locate returns the location of an image, or errNoImageFiles if package layerstore does not know the engine's store.
 func (e *engine) locate(ctx context.Context, ref string) (imageLocation, error) {
+	if e.containerd.Load() {
+		return imageLocation{}, errNoImageFiles
+	}
 	in, err := e.client().ImageInspect(ctx, ref)
 	if err != nil {
 		return imageLocation{}, unreachable("inspect image "+ref, err)

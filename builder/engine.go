@@ -13,6 +13,8 @@ import (
 // session.go and classic.go talk to the engine. It is safe for concurrent use.
 type engine struct {
 	negotiated atomic.Pointer[negotiatedClient]
+	// containerd is set if the last inspected image was in containerd's store, where each inspection takes about 25 ms.
+	containerd atomic.Bool
 }
 
 // negotiatedClient is a client together with the result of its API version negotiation.

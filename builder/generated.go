@@ -174,14 +174,15 @@ func (j *job) fetchOnce(ctx context.Context, ref string) error {
 	if slices.Contains(j.fetched, ref) {
 		return nil
 	}
-	ok, err := j.present(ctx, ref)
-	if err != nil {
-		return err
+	if last, _ := errors.AsType[*pullError](j.b.missed(ref, time.Now(), j.req.Renew)); last != nil && last.failure == pullUnreachable {
+		if ok, err := j.present(ctx, ref); err != nil {
+			return err
+		} else if !ok {
+			return j.pullFailed(ref, last)
+		}
 	}
-	if last, _ := errors.AsType[*pullError](j.b.missed(ref, time.Now(), j.req.Renew)); !ok && last != nil && last.failure == pullUnreachable {
-		return j.pullFailed(ref, last)
-	}
-	if _, err = j.fetchBase(ctx, ref); err == nil {
+	_, err := j.fetchBase(ctx, ref)
+	if err == nil {
 		j.fetched = append(j.fetched, ref)
 	}
 	return err

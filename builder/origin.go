@@ -31,7 +31,7 @@ type origin struct {
 }
 
 // pulled reports whether the engine pulled ref from the registry that ref names. It is false for an image that was
-// built or loaded locally under that name, with the exception that localBases describes.
+// built or loaded locally under that name, with the exception that baseOrigins describes.
 func (e *engine) pulled(ctx context.Context, ref string) (bool, error) {
 	o, told, err := e.originOf(ctx, ref)
 	return o.matches(ref, told), err

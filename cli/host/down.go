@@ -214,7 +214,7 @@ func engineClaim(in *command.Invocation, dir string, id cluster.ClusterID) (*age
 // directory. Nothing else is ever removed: the flag may name a directory
 // that holds more.
 var ours = []string{"cluster.cbor", "cluster.cbor.new", "seal.key", "node", "raft", "registry", "git", "hooks", "builds",
-	"backups", "tmp", "build-sources", "private-images.json", "local-bases.json", "package-retries",
+	"backups", "tmp", "build-sources", "private-images.json", "base-origins.json", "package-retries",
 	"hook.sock", "agent", "roster.json", "joined", "join.key", "membership.json", "recovered", "up.access", "up.json",
 	"up.log", "lock", "telemetry", "site-server", "upgrade", "build-cache.json", service.ConsoleFile, restoredMark}
 
