@@ -183,6 +183,8 @@ func TestFollowEndsTheWaitAndNotTheWork(t *testing.T) {
 		}, display.ExitRollout, "the last words"},
 		{"timeout", []string{"--timeout", "3s"}, 0, untilDone, display.ExitTimeout, "timed out after 3s"},
 		{"interrupted", nil, time.Second, untilDone, display.ExitInterrupted, "Deployment d-1 goes on"},
+		{"timeout, not cancelled", []string{"--timeout", "3s"}, 0, notCancelled, display.ExitTimeout, "may still be deployed"},
+		{"interrupted, not cancelled", nil, time.Second, notCancelled, display.ExitInterrupted, "no leader"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -213,6 +215,11 @@ func TestFollowEndsTheWaitAndNotTheWork(t *testing.T) {
 			})
 		})
 	}
+}
+
+func notCancelled(ctx context.Context, _ func(api.Progress)) error {
+	<-ctx.Done()
+	return cluster.Conflict(api.CodeBuildContinues, "build b-1 may still be deployed").Because("no leader has confirmed it")
 }
 
 func untilDone(ctx context.Context, _ func(api.Progress)) error {

@@ -45,6 +45,10 @@ func (in *Invocation) Follow(ctx context.Context, leave func() DetachNotice,
 		}
 		r.show(p)
 	})
+	if e, ok := errors.AsType[*cluster.Error](err); ok && e.Code == api.CodeBuildContinues && waiting.Err() != nil {
+		// The build could not be cancelled, which changes the notice but not the exit code.
+		err, leave = waiting.Err(), func() DetachNotice { return DetachNotice{Message: e.Error(), Hint: e.Hint} }
+	}
 	r.close(stepEnd(waiting, err))
 	switch {
 	case err == nil:
