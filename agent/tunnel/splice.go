@@ -44,8 +44,7 @@ func (t *Server) splice(ctx context.Context, near *tls.Conn, container carrier.C
 	})
 	err := t.copy(near, container)
 	close(copied)
-	// The kernel reports a reset only once. If a write got that error, the read ends with EOF.
-	if err != nil || app.failed.Load() || near.CloseWrite() != nil {
+	if err != nil || app.wasReset() || near.CloseWrite() != nil {
 		drain(ctx, raw, copied)
 		broken()
 	}
@@ -56,7 +55,7 @@ func (t *Server) splice(ctx context.Context, near *tls.Conn, container carrier.C
 // containerWriter records whether a container has stopped accepting data.
 type containerWriter struct {
 	carrier.Conn
-	failed atomic.Bool
+	failed, halfClosed atomic.Bool
 }
 
 func (w *containerWriter) Write(p []byte) (int, error) {
@@ -66,12 +65,19 @@ func (w *containerWriter) Write(p []byte) (int, error) {
 }
 
 func (w *containerWriter) CloseWrite() error {
+	w.halfClosed.Store(true)
 	err := w.Conn.CloseWrite()
 	w.failed.Store(err != nil)
 	return err
 }
 
-// drain waits up to drainTime until copied is closed and the kernel has sent all that was written to conn. A reset
+// wasReset reports whether an EOF from the container hides a reset. The kernel reports that only once, and possibly to a
+// write that has yet to return.
+func (w *containerWriter) wasReset() bool {
+	return tcpInfo(w.Conn).State == unix.BPF_TCP_CLOSE && !w.halfClosed.Load() || w.failed.Load()
+}
+
+// drain waits up to drainTime until copied is closed and the peer has all that was written to conn. A reset
 // would discard the rest, such as the response of an app that refused an upload.
 func drain(ctx context.Context, conn net.Conn, copied <-chan struct{}) {
 	ctx, cancel := context.WithTimeout(ctx, drainTime)
@@ -80,26 +86,32 @@ func drain(ctx context.Context, conn net.Conn, copied <-chan struct{}) {
 	case <-copied:
 	case <-ctx.Done():
 	}
-	for hasUnsent(conn) {
+	for hasUndelivered(conn) {
 		if wait.Sleep(ctx, 10*time.Millisecond) != nil {
 			return
 		}
 	}
 }
 
-// hasUnsent reports whether conn is an open TCP connection with data that the kernel has yet to send.
-func hasUnsent(conn net.Conn) (unsent bool) {
+func hasUndelivered(conn net.Conn) bool {
+	info := tcpInfo(conn)
+	return info.State != unix.BPF_TCP_CLOSE && (info.Notsent_bytes > 0 || info.Unacked > 0)
+}
+
+// tcpInfo returns the kernel's state of conn, or the zero value if conn is closed or is no plain TCP connection.
+func tcpInfo(conn net.Conn) (info unix.TCPInfo) {
 	socket, ok := conn.(syscall.Conn)
 	if !ok {
-		return false
+		return info
 	}
 	if raw, err := socket.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) { // fails only on a closed connection
-			info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
-			unsent = err == nil && info.State != unix.BPF_TCP_CLOSE && info.Notsent_bytes > 0
+			if got, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {
+				info = *got
+			}
 		})
 	}
-	return unsent
+	return info
 }
 
 // copy is io.Copy through a buffer that is lent.
