@@ -72,21 +72,29 @@ func (d *Deployer) Gate(ctx context.Context, r *control.Report, c command.Create
 
 // gateAndCommit is commit after a rehearsal that the release requires.
 func (s *Session) gateAndCommit(ctx context.Context, a *releaseplan.Artifact, o releaseplan.Overrides) (*releaseplan.Plan, error) {
-	ctx, stop := s.beforeRelease(ctx)
+	stoppable, stop := s.beforeRelease(ctx)
 	defer stop()
-	plan, err := s.Plan(ctx, a, o)
+	plan, err := s.Plan(stoppable, a, o)
+	if cause := context.Cause(stoppable); errors.Is(cause, errBuildCancelled) {
+		return nil, cause
+	}
 	if err != nil || plan.Command == nil {
 		return plan, err
 	}
-	end, err := s.d.Gate(ctx, s.Report, *plan.Command, plan.Before...)
+	end, err := s.d.Gate(stoppable, s.Report, *plan.Command, plan.Before...)
 	defer end()
-	if cause := context.Cause(ctx); errors.Is(cause, errBuildCancelled) {
+	cause := context.Cause(stoppable)
+	if errors.Is(cause, errBuildCancelled) {
 		return nil, cause
 	}
 	if err == nil {
-		return s.commit(ctx, a, o)
+		return s.commit(stoppable, a, o)
 	}
-	if s.Result.Build != "" && ctx.Err() == nil { // like failed tests, it then shows in the history and in alerts
+	if cause != nil && ctx.Err() == nil {
+		err = cause // StopBuilds has ended the rehearsal
+	}
+	// Like failed tests, a failed rehearsal shows in the history and in alerts.
+	if s.Result.Build != "" && ctx.Err() == nil && !s.handedOver(stoppable) {
 		reject := command.FinishBuild{By: s.d.By(ctx), ID: s.Result.Build, State: cluster.BuildFailed, Rejected: true,
 			Failure: control.ErrorLine(err)}
 		if _, err := s.propose(ctx, reject); err != nil {
