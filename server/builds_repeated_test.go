@@ -84,6 +84,8 @@ func TestTheBuildOfAGitSourceOutlivesItsLeader(t *testing.T) {
 	}
 	b.runAcrossLeaders(api.TaskStep{App: "blog", Source: true}, b.stepDown)
 	b.await("the commit is deployed", func() bool { return b.state().LookupApp("blog").Source.Last.State == cluster.CommitDeployed })
-	b.group[2].images.renew("newer")
+	for _, h := range b.group {
+		h.images.renew("newer")
+	}
 	b.runAcrossLeaders(api.TaskStep{App: "blog", Rebuild: true}, b.stepDown)
 }

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"io"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -19,6 +20,8 @@ import (
 // A holdPoint stops the next call of pass after each call of arm. All servers of a group share it.
 type holdPoint struct {
 	next atomic.Pointer[chan struct{}]
+	// ignoresContext makes pass wait like a stalled disk.
+	ignoresContext atomic.Bool
 }
 
 func (p *holdPoint) arm() (release func()) {
@@ -30,6 +33,9 @@ func (p *holdPoint) arm() (release func()) {
 func (p *holdPoint) reached() bool { return p.next.Load() == nil }
 
 func (p *holdPoint) pass(ctx context.Context) error {
+	if p.ignoresContext.Load() {
+		ctx = context.WithoutCancel(ctx)
+	}
 	if released := p.next.Swap(nil); released != nil && !wait.For(ctx, *released) {
 		return context.Cause(ctx)
 	}
@@ -93,6 +99,7 @@ func TestAnUploadFromAnEarlierTermStartsNoBuild(t *testing.T) {
 func TestASessionOfAnEarlierTermDoesNotRepeatTheRelease(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b, point := newBedWithHeldReplication(t)
+		point.ignoresContext.Store(true)
 		release, result := point.arm(), b.deploySlowly(t.Context(), b.group[0].client)
 		passTime(slowBuildTime)
 		b.await("the image is being replicated", point.reached)
@@ -103,6 +110,28 @@ func TestASessionOfAnEarlierTermDoesNotRepeatTheRelease(t *testing.T) {
 		release()
 		if res, err := result(); err != nil || res.Release != 1 || b.state().LookupApp("blog").Latest != 1 {
 			t.Errorf("the client got %+v, %v", res, err)
+		}
+	})
+}
+
+func TestTheBuildOfAKilledClientIsCancelled(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		b := newBuildBed(t)
+		in := api.DeploySource{Archive: sourceArchive(t, slowSource())}
+		ctx, disconnect := context.WithCancel(t.Context())
+		go func() {
+			defer disconnect()
+			_, _ = b.group[0].client.DeploySource(ctx, "blog", in, func(p api.Progress) {
+				if p.Resumable != nil {
+					runtime.Goexit() // the client gets no chance to ask for the cancellation
+				}
+			})
+		}()
+		<-ctx.Done()
+		passTime(time.Second)
+		b.stepDown()
+		if build := b.onlyBuild(); build.State != cluster.BuildCancelled || build.Resumes != 0 {
+			t.Errorf("the build is %+v", build)
 		}
 	})
 }
