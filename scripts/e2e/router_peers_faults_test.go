@@ -12,7 +12,8 @@ import (
 	"paas/scripts/fixture"
 )
 
-func TestFaultRouterLatency(t *testing.T) { compareWithHAProxy(t, "latency") }
+// The p99 of a single round varies severalfold on a shared machine, for either proxy.
+func TestFaultRouterLatency(t *testing.T) { compareWithHAProxy(t, "latency", "-rounds", "31") }
 
 func TestFaultRouterWebSockets(t *testing.T) { compareWithHAProxy(t, "WebSockets") }
 
@@ -20,7 +21,7 @@ func TestFaultRouterFlood(t *testing.T) { compareWithHAProxy(t, "flood") }
 
 // compareWithHAProxy runs a scenario of scripts/peers on a whole node, whose router shares its process with the server,
 // the agent and the delivery of request logs. HAProxy forwards to the same container.
-func compareWithHAProxy(t *testing.T, scenario string) {
+func compareWithHAProxy(t *testing.T, scenario string, flags ...string) {
 	if _, err := exec.LookPath("haproxy"); err != nil {
 		t.Skip("needs HAProxy; run: scripts/host peers")
 	}
@@ -37,8 +38,8 @@ func compareWithHAProxy(t *testing.T, scenario string) {
 	_, port := h.get("https://app.localhost/env?key=PORT")
 	ip, _, _ := h.run(h.home, "", "docker", "inspect", "--format", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}",
 		strings.Fields(h.containers("app"))[0])
-	out, errs, code := h.run(h.home, "", peers, "-only", scenario, "-node", h.httpsAddr,
-		"-pid", strconv.Itoa(h.cmd.Process.Pid), "-replica", strings.TrimSpace(ip)+":"+port)
+	out, errs, code := h.run(h.home, "", peers, append(flags, "-only", scenario, "-node", h.httpsAddr,
+		"-pid", strconv.Itoa(h.cmd.Process.Pid), "-replica", strings.TrimSpace(ip)+":"+port)...)
 	t.Logf("%sRESULT:\n%s", errs, out)
 	if code != 0 {
 		t.Fail()
