@@ -5,10 +5,12 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/http"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"paas/router/certs/certstest"
 	"paas/router/socket"
 	"paas/scripts/await"
 	"paas/scripts/fixture"
@@ -105,5 +107,20 @@ func TestAClientThatLeftTheQueueGetsNoKeyExchange(t *testing.T) {
 	<-q.slots
 	if err := <-result; !errors.Is(err, errHandshakeAbandoned) {
 		t.Errorf("the handshake ended with %v", err)
+	}
+}
+
+func TestHTTP3HandshakesShareTheQueue(t *testing.T) {
+	r := start(t, certstest.NewStore(t), withHTTP3)
+	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.NotFoundHandler()))))
+	for _, waiting := range []int64{0, r.handshakes.limit} {
+		r.handshakes.waiting.Add(waiting)
+		res, err := r.client3(t).Get("https://a.localhost/")
+		if err == nil {
+			_ = res.Body.Close()
+		}
+		if (err != nil) != (waiting > 0) {
+			t.Errorf("behind %d handshakes: got the error %v", waiting, err)
+		}
 	}
 }

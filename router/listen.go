@@ -60,7 +60,6 @@ func (r *Router) serve(ctx context.Context, plain, secure net.Listener) error {
 // handshake is large and would stay with an idle connection, so another goroutine goes on after it.
 func (r *Router) acceptTLS(ctx context.Context, l net.Listener) error {
 	config := r.tlsConfig()
-	config.GetConfigForClient = r.handshakes.wait
 	var clients sync.WaitGroup
 	defer clients.Wait()
 	return r.accept(ctx, l, func(c net.Conn) { r.handshake(ctx, tls.Server(c, config), &clients) })
@@ -124,9 +123,10 @@ func (c *Config) listen(address string) (net.Listener, error) {
 // tlsConfig configures the handshakes with clients.
 func (r *Router) tlsConfig() *tls.Config {
 	return &tls.Config{
-		MinVersion:     tls.VersionTLS12,
-		NextProtos:     []string{"h2", "http/1.1", "http/1.0", acmez.ACMETLS1Protocol},
-		GetCertificate: r.certs.GetCertificate,
+		GetConfigForClient: r.handshakes.wait,
+		MinVersion:         tls.VersionTLS12,
+		NextProtos:         []string{"h2", "http/1.1", "http/1.0", acmez.ACMETLS1Protocol},
+		GetCertificate:     r.certs.GetCertificate,
 	}
 }
 
