@@ -66,7 +66,7 @@ func TestDockerUpInTheBackground(t *testing.T) {
 		t.Fatalf("ports changed: %+v, %v", again, err)
 	}
 	must("kept\tnot deployed", "apps")
-	must("removed the cluster", "down", "--purge", "--yes", "--data", data)
+	must("removed the node and its data", "down", "--purge", "--yes", "--data", data)
 	if _, err := os.Stat(data); err == nil {
 		t.Fatal("purge left the data directory")
 	}

@@ -116,7 +116,7 @@ func purgeHost(ctx context.Context, in *command.Invocation, dir string, r *comma
 	if err != nil {
 		return err
 	}
-	in.Out.Done("removed the cluster in %s", tilde(dir, in.Env("HOME")))
+	in.Out.Done("removed the node and its data in %s", tilde(dir, in.Env("HOME")))
 	if len(gone) > 0 && current != "" {
 		in.Out.Notef("Context %s removed; the current context is now %s.\n", strings.Join(gone, ", "), current)
 	}
