@@ -209,21 +209,9 @@ func serverConfig(in *command.Invocation, kept *portStore, logger *slog.Logger) 
 	if err != nil {
 		return fail(err)
 	}
-	if err := checkDistinct(in.String, serverPortFlags()...); err != nil {
+	addrs, ports, err := serverAddresses(in, kept)
+	if err != nil {
 		return fail(err)
-	}
-	addrs := map[string]string{}
-	ports := map[string]int{}
-	for _, flag := range []string{"listen", "http", "https"} {
-		addrs[flag] = withWildcardHost(in.String(flag))
-		ap, err := cluster.ParseAddress(flag, addrs[flag])
-		if err != nil {
-			return fail(err)
-		}
-		if err := kept.free(flag, addrs[flag]); err != nil {
-			return fail(err)
-		}
-		ports[flag] = int(ap.Port())
 	}
 	http3, err := useHTTP3(in, addrs["https"])
 	if err != nil {
@@ -241,6 +229,26 @@ func serverConfig(in *command.Invocation, kept *portStore, logger *slog.Logger) 
 	cfg.ReleaseKeys, err = releaseKeys(in)
 	return cfg, &agent.RouterConfig{HTTP: addrs["http"], HTTPS: addrs["https"], HTTP3: http3, Trusted: trusted,
 		Listen: kept.listen}, err
+}
+
+// serverAddresses returns the addresses of the API and the router, and their ports, by flag. All of them are free.
+func serverAddresses(in *command.Invocation, kept *portStore) (addrs map[string]string, ports map[string]int, err error) {
+	if err := checkDistinct(in.String, serverPortFlags()...); err != nil {
+		return nil, nil, err
+	}
+	addrs, ports = map[string]string{}, map[string]int{}
+	for _, flag := range []string{"listen", "http", "https"} {
+		addrs[flag] = withWildcardHost(in.String(flag))
+		ap, err := cluster.ParseAddress(flag, addrs[flag])
+		if err != nil {
+			return nil, nil, err
+		}
+		if err := kept.free(flag, addrs[flag]); err != nil {
+			return nil, nil, err
+		}
+		ports[flag] = int(ap.Port())
+	}
+	return addrs, ports, nil
 }
 
 // lowerAll returns names in lower case, as in certificates.
