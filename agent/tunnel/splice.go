@@ -55,26 +55,33 @@ func (t *Server) splice(ctx context.Context, near *tls.Conn, container carrier.C
 // containerWriter records whether a container has stopped accepting data.
 type containerWriter struct {
 	carrier.Conn
-	failed, halfClosed atomic.Bool
+	writing sync.Mutex // held during a write, until failed has its result
+	failed  atomic.Bool
 }
 
 func (w *containerWriter) Write(p []byte) (int, error) {
+	w.writing.Lock()
+	defer w.writing.Unlock()
 	n, err := w.Conn.Write(p)
 	w.failed.Store(err != nil)
 	return n, err
 }
 
 func (w *containerWriter) CloseWrite() error {
-	w.halfClosed.Store(true)
 	err := w.Conn.CloseWrite()
 	w.failed.Store(err != nil)
 	return err
 }
 
 // wasReset reports whether an EOF from the container hides a reset. The kernel reports that only once, and possibly to a
-// write that has yet to return.
+// write that has yet to return. A closed socket alone proves nothing: a keepalive also gets a reset if the container has
+// closed normally, and a slow client keeps the end of its response waiting.
 func (w *containerWriter) wasReset() bool {
-	return tcpInfo(w.Conn).State == unix.BPF_TCP_CLOSE && !w.halfClosed.Load() || w.failed.Load()
+	if tcpInfo(w.Conn).State == unix.BPF_TCP_CLOSE { // no write can block now
+		w.writing.Lock()
+		defer w.writing.Unlock()
+	}
+	return w.failed.Load()
 }
 
 // drain waits up to drainTime until copied is closed and the peer has all that was written to conn. A reset

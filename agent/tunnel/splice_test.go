@@ -5,8 +5,11 @@ import (
 	"net"
 	"testing"
 
+	"golang.org/x/sys/unix"
+
 	"paas/identity"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 // An app that refuses an upload responds and closes without reading the rest, which resets its connection.
@@ -37,5 +40,28 @@ func TestAResponseBeforeAResetReachesTheRouter(t *testing.T) {
 		if string(got) != response {
 			t.Fatalf("round %d: got %q", round, got)
 		}
+	}
+}
+
+func TestOnlyAResetBeforeTheEndBreaksAResponse(t *testing.T) {
+	for name, complete := range map[string]bool{"reset after the FIN": true, "reset that a write has reported": false} {
+		t.Run(name, func(t *testing.T) {
+			const response = "200 OK"
+			app := &containerWriter{Conn: fixture.Dial(t, listenAs(t, func(c *net.TCPConn) {
+				_, _ = c.Read(make([]byte, 1))
+				if _, _ = io.WriteString(c, response); complete {
+					_ = c.CloseWrite()
+				}
+				reset(c)
+			})).(*net.TCPConn)}
+			_, _ = io.WriteString(app, "?")
+			await.True(t, "the reset arrives", func() bool { return tcpInfo(app.Conn).State == unix.BPF_TCP_CLOSE })
+			if !complete {
+				_, _ = io.WriteString(app, "more")
+			}
+			if got, err := io.ReadAll(app); string(got) != response || err != nil || app.wasReset() == complete {
+				t.Errorf("read %q, %v; wasReset is %v", got, err, app.wasReset())
+			}
+		})
 	}
 }
