@@ -29,30 +29,57 @@ type baseOrigin struct {
 	Local bool   `json:"local"`
 }
 
-// isLocal returns the recorded origin of an image. It calls ask only if the name has not meant that image before.
+// isLocal returns the recorded origin of an image. If there is none, it calls ask and records the result.
 func (o *baseOrigins) isLocal(name, id string, ask func() (local bool, err error)) (bool, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	all, err := o.read()
+	if err != nil || all[name].ID == id {
+		return all[name].Local, err
+	}
+	local := hasLocal(all, name, id)
+	if !local {
+		if local, err = ask(); err != nil {
+			return false, err
+		}
+	}
+	all[name] = baseOrigin{id, local}
+	data, err := json.Marshal(all)
+	if err != nil {
+		return false, err
+	}
+	return local, atomicfile.Write(o.file, data, 0o600)
+}
+
+// knownLocal reports whether an image is recorded as local.
+func (o *baseOrigins) knownLocal(name, id string) (bool, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	all, err := o.read()
+	return hasLocal(all, name, id), err
+}
+
+// hasLocal ignores the tag of name, as the engine does when it reports an origin.
+func hasLocal(all map[string]baseOrigin, name, id string) bool {
+	for other, origin := range all {
+		if origin == (baseOrigin{id, true}) && sameRepository(other, name) {
+			return true
+		}
+	}
+	return false
+}
+
+// read returns the origins by the name of their image. The caller holds mu.
+func (o *baseOrigins) read() (map[string]baseOrigin, error) {
 	all := map[string]baseOrigin{}
 	data, err := os.ReadFile(o.file)
 	if err == nil {
 		err = json.Unmarshal(data, &all)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return false, fmt.Errorf("read the origins of base images from %s: %w", o.file, err)
+		return nil, fmt.Errorf("read the origins of base images from %s: %w", o.file, err)
 	}
-	if all[name].ID == id {
-		return all[name].Local, nil
-	}
-	local, err := ask()
-	if err != nil {
-		return false, err
-	}
-	all[name] = baseOrigin{id, local}
-	if data, err = json.Marshal(all); err != nil {
-		return false, err
-	}
-	return local, atomicfile.Write(o.file, data, 0o600)
+	return all, nil
 }
 
 // isLocalBase reports whether the engine's image for ref was built or loaded here. It must precede each build on it.
@@ -66,4 +93,13 @@ func (b *Builder) isLocalBase(ctx context.Context, ref string, image detect.Imag
 		return ask()
 	}
 	return b.origins.isLocal(name.String(), image.ID, ask)
+}
+
+// pulled reports whether the engine's image for ref came from the registry that ref names. It records nothing.
+func (b *Builder) pulled(ctx context.Context, ref string, image detect.ImageFacts) (bool, error) {
+	if local, err := b.origins.knownLocal(ref, image.ID); err != nil || local {
+		return false, err
+	}
+	o, told, err := b.engine.originOf(ctx, ref)
+	return o.matches(ref, told), err
 }

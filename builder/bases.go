@@ -145,7 +145,7 @@ func (j *job) localImage(ctx context.Context, ref string) (detect.ImageFacts, er
 	}
 	if ok && facts.Digest != "" && j.checkRegistry(ctx, ref) != nil {
 		var pulled bool
-		pulled, err = j.b.engine.pulled(ctx, ref)
+		pulled, err = j.b.pulled(ctx, ref, facts)
 		ok = err == nil && !pulled
 	}
 	if !ok {

@@ -30,13 +30,6 @@ type origin struct {
 	}
 }
 
-// pulled reports whether the engine pulled ref from the registry that ref names. It is false for an image that was
-// built or loaded locally under that name, with the exception that baseOrigins describes.
-func (e *engine) pulled(ctx context.Context, ref string) (bool, error) {
-	o, told, err := e.originOf(ctx, ref)
-	return o.matches(ref, told), err
-}
-
 // originOf returns the engine's record of an image. told is false if the engine is too old to fill in Identity.
 func (e *engine) originOf(ctx context.Context, ref string) (o origin, told bool, err error) {
 	api := e.negotiated.Load().api

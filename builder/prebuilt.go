@@ -61,7 +61,7 @@ func (j *job) fetchPrebuilt(ctx context.Context, ref string) (detect.ImageFacts,
 	if err != nil || local.ID == "" {
 		return j.pullMissing(ctx, ref, err)
 	}
-	if pulled, err := j.b.engine.pulled(ctx, ref); err != nil || !pulled || strings.Contains(ref, "@") {
+	if pulled, err := j.b.pulled(ctx, ref, local); err != nil || !pulled || strings.Contains(ref, "@") {
 		return local, err
 	}
 	if last := j.b.missed(ref, time.Now(), j.req.Renew); j.req.AcceptStale && pullFailedWith(last, pullUnreachable) {
@@ -83,7 +83,7 @@ func (j *job) variants(ctx context.Context, ref string, first detect.ImageFacts)
 	if len(archs) == 0 {
 		return nil, nil
 	}
-	if pulled, err := j.b.engine.pulled(ctx, ref); err != nil || !pulled {
+	if pulled, err := j.b.pulled(ctx, ref, first); err != nil || !pulled {
 		return nil, err
 	}
 	defer j.freeDigest(ctx, ref)
