@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 	"paas/server/control"
 	"paas/store/command"
 )
@@ -200,9 +201,16 @@ func TestLaterChangesWaitForAResumedBuild(t *testing.T) {
 func TestABuildThatNobodyRepeatsFails(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b := newBuildBed(t)
-		b.group[0].propose(command.StartBuild{By: control.Platform(), App: "blog", Resumable: true})
+		first := b.group[0]
+		first.propose(command.StartBuild{By: control.Platform(), App: "blog", Node: first.server.Self, Resumable: true})
+		id := slices.Collect(b.state().Builds("blog"))[0].ID
+		fixture.AddFile(t, first.server.layout.builds(), string(id)+".log", "compiling blog\n")
 		b.stepDown()
-		passTime(3 * time.Minute)
+		var log bytes.Buffer
+		if err := first.client.BuildLog(t.Context(), "blog", id, &log); err != nil {
+			t.Fatal(err)
+		}
+		contains(t, log.String(), "compiling blog")
 		contains(t, b.onlyBuild().Failure, "the deployment was not repeated")
 	})
 }

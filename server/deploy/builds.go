@@ -39,7 +39,10 @@ func (d *Deployer) BuildLog(ctx context.Context, app cluster.AppName, id cluster
 	if err != nil {
 		return err
 	}
-	if !b.Settled() {
+	if b, err = d.awaitAdoption(ctx, b); err != nil {
+		return err
+	}
+	if !b.Settled() && b.Node == d.Self {
 		return d.followLog(ctx, b, w)
 	}
 	name, err := d.logCopies.needOfBuild(ctx, b)
@@ -52,7 +55,16 @@ func (d *Deployer) BuildLog(ctx context.Context, app cluster.AppName, id cluster
 	return err
 }
 
-// followLog copies the log that this server writes for a build, or will write when it has resumed the build.
+// awaitAdoption waits until a build has ended or this server leads it, and returns its newest record.
+func (d *Deployer) awaitAdoption(ctx context.Context, b *cluster.Build) (*cluster.Build, error) {
+	err := d.Until(ctx, func(st *cluster.State) (_ bool, err error) {
+		b, err = st.Build(b.ID)
+		return err != nil || b.State.Ended() || b.Node == d.Self, err
+	})
+	return b, err
+}
+
+// followLog copies the log that this server writes for a build, also after it has resumed the build.
 func (d *Deployer) followLog(ctx context.Context, b *cluster.Build, w io.Writer) error {
 	err := d.logs.follow(ctx, logOfBuild(b).name, w, func() (bool, <-chan struct{}) {
 		st := d.Store.State()

@@ -189,7 +189,7 @@ func (c *logCopier) need(ctx context.Context, l endedLog, of string) error {
 	return nil
 }
 
-// needOfBuild is need for a settled build, and returns the name of its log. If no server provides the last leader's log,
+// needOfBuild is need for a build that has ended, and returns the name of its log. If no server provides the last leader's log,
 // that is the newest part from an earlier leader.
 func (c *logCopier) needOfBuild(ctx context.Context, b *cluster.Build) (string, error) {
 	whole, silent := logOfBuild(b), map[cluster.NodeID]bool{}
