@@ -61,6 +61,9 @@ const (
 	LongTimeout = 15 * time.Minute
 	// streamSilence without even a heartbeat means that the server is gone.
 	streamSilence = 3 * StreamHeartbeat
+	// pingTimeout closes a silent HTTP/2 connection just after its streams have given up. Later requests would otherwise
+	// reuse it, and never reach another server.
+	pingTimeout = streamSilence + time.Second - responseTimeout
 	// maxResponse limits the size of a JSON response, and maxProblem that of an error.
 	maxResponse = 64 << 20
 	maxProblem  = 64 << 10
@@ -87,6 +90,7 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 			IdleConnTimeout:       30 * time.Second,
 			TLSClientConfig:       &tls.Config{MinVersion: tls.VersionTLS12},
 			Protocols:             new(http.Protocols),
+			HTTP2:                 &http.HTTP2Config{SendPingTimeout: responseTimeout, PingTimeout: pingTimeout},
 		}
 		if cfg.TLS != nil {
 			t.TLSClientConfig = cfg.TLS.Clone()
