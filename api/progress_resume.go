@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -78,6 +79,9 @@ func (c *Client) followDeployment(ctx context.Context, q rest.Request, report fu
 			return interrupted
 		case b.State == cluster.BuildSucceeded:
 			return c.followRelease(ctx, res, b, report, interrupted)
+		case b.Resumes == 0 && b.State == cluster.BuildCancelled && rest.LostConnection(interrupted):
+			lost, _ := errors.AsType[*cluster.Error](interrupted)
+			return lost.WithHint(fmt.Sprintf("that has cancelled build %s, so deploy again", b.ID))
 		case b.Resumes == 0 && !cluster.HasCode(interrupted, CodeBuildContinues):
 			return interrupted
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -78,4 +79,19 @@ func TestAClientThatStopsWaitingForASilentLeaderCancelsItsBuild(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAClientTellsThatItsLostConnectionHasCancelledItsBuild(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		leader := &silentLeader{events: []Progress{{Kind: ProgressStep, Resumable: &DeployResult{App: "blog", Build: "b-1"}}},
+			build: &cluster.Build{ID: "b-1", State: cluster.BuildCancelled}}
+		client, err := NewClient(ClientConfig{URL: "https://paas.invalid", Stub: leader.respond})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = client.Rebuild(t.Context(), "blog", Rebuild{}, nil)
+		if e, ok := errors.AsType[*cluster.Error](err); !ok || e.Code != "silent" || !strings.Contains(e.Hint, "cancelled build b-1") {
+			t.Errorf("got %v", err)
+		}
+	})
 }

@@ -151,6 +151,11 @@ func (c *Client) InterruptedError(ctx context.Context, err error) error {
 	return err
 }
 
+// LostConnection reports whether err is that of a response whose connection broke or fell silent.
+func LostConnection(err error) bool {
+	return cluster.HasCode(err, "broken") || cluster.HasCode(err, "silent")
+}
+
 // RootCause returns the innermost error, such as "connection refused" without the operations and addresses around it.
 func RootCause(err error) error {
 	for {
