@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"net/url"
 	"slices"
+	"strings"
 
 	"paas/cluster"
 )
@@ -18,6 +19,9 @@ const maxFormer = 8
 func (s Settings) remember(t *Target, servers []string, from string) {
 	was := t.Server
 	moved := t.moved(servers, from)
+	if from != t.responder { // concurrent requests then only read it
+		t.responder = from
+	}
 	if slices.Equal(t.Others, servers) && !moved {
 		return
 	}
@@ -51,6 +55,15 @@ func (t *Target) moved(servers []string, from string) bool {
 	u.Host = from
 	t.Server = u.String()
 	return true
+}
+
+// Responding returns the URL of t's server, or of the one that this command has used in its place. A name or a gateway
+// stays, because it may lead to several servers.
+func (t *Target) Responding() string {
+	if slices.Contains(t.Others, strings.TrimPrefix(t.Server, "https://")) && slices.Contains(t.Others, t.responder) {
+		return "https://" + t.responder
+	}
+	return t.Server
 }
 
 // RemoteApp returns the app of a git URL at any current or former server of t's cluster, or "".

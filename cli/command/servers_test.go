@@ -67,3 +67,18 @@ func TestFormerServersAreBounded(t *testing.T) {
 		t.Errorf("%d former servers of two: %v", len(x.former), x.former)
 	}
 }
+
+func TestACommandKnowsWhichServerHasResponded(t *testing.T) {
+	const first, second = "192.0.2.1:7443", "192.0.2.2:7443"
+	for _, c := range []struct{ server, from, want string }{
+		{first, first, first},
+		{first, second, second},
+		{"paas.example.com:7443", second, "paas.example.com:7443"},
+	} {
+		target := &Target{Server: "https://" + c.server, Others: []string{first, second}}
+		Settings{Dir: t.TempDir()}.remember(target, target.Others, c.from)
+		if got := target.Responding(); got != "https://"+c.want || target.Server != "https://"+c.server {
+			t.Errorf("%+v: got %s, and the context has %s", c, got, target.Server)
+		}
+	}
+}

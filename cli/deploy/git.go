@@ -169,11 +169,11 @@ func helperProgram(goos, exe, found string) string {
 	return format.ShellQuote(exe)
 }
 
-// GitURL returns an app's git URL at the server that the context names. The responding server reports its own address,
-// which may be unreachable from here, and the leader may change. Every server accepts pushes.
+// GitURL returns an app's git URL at the server that this command has reached. The leader reports its own address, which
+// may be unreachable from here, and the leader may change. Every server accepts pushes.
 func GitURL(in *command.Invocation, at string) string {
 	u, err := url.Parse(at)
-	base, baseErr := baseURL(in.Target.Server)
+	base, baseErr := baseURL(in.Target.Responding())
 	if err != nil || baseErr != nil || !strings.HasPrefix(base, "https://") { // git cannot use an address without TLS
 		return at
 	}

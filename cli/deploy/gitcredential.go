@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net/url"
+	"slices"
 	"strings"
 
 	"paas/cli/command"
@@ -16,7 +17,7 @@ func GitCredentialVerb() *command.Verb {
 	return &command.Verb{Name: "git-credential", Hidden: true, Summary: "credential helper for git",
 		Args: "get|store|erase", Takes: command.One, Needs: command.NeedsServer,
 		About: "Called by git and configured by paas apps create. It returns credentials only for the context's " +
-			"server.", Run: gitCredential}
+			"servers.", Run: gitCredential}
 }
 
 // gitCredential implements git-credential(7): git asks with "get"; what it wants
@@ -32,8 +33,7 @@ func gitCredential(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	own, err := url.Parse(in.Target.Server)
-	if err != nil || asked["protocol"] != own.Scheme || !strings.EqualFold(asked["host"], own.Host) {
+	if !isServerOf(in.Target, asked["protocol"], asked["host"]) {
 		return nil // another helper may know
 	}
 	if in.Target.Token == "" {
@@ -42,6 +42,13 @@ func gitCredential(ctx context.Context, in *command.Invocation) error {
 	}
 	_, err = io.WriteString(in.Out.Out, "username=paas\npassword="+in.Target.Token.Reveal()+"\n")
 	return err
+}
+
+// isServerOf reports whether a URL leads to a server to which the CLI itself would send the token of t.
+func isServerOf(t *command.Target, scheme, host string) bool {
+	own, err := url.Parse(t.Server)
+	return err == nil && scheme == own.Scheme && strings.EqualFold(host, own.Host) ||
+		scheme == "https" && t.CA != "" && slices.Contains(t.Others, host)
 }
 
 // explainRejection returns the server's reason for rejecting our token. git reports only "Authentication failed", but

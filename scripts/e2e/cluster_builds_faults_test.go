@@ -54,6 +54,7 @@ func TestFaultClusterBuilds(t *testing.T) {
 	f.must(dir, "apps", "create", "blog")
 	f.pushAcrossLeaders(dir)
 	f.deployAcrossLeaders(dir)
+	f.deployAcrossAPowerLoss(dir)
 	f.applyAcrossLeaders()
 	f.loseBuildNodes(dir)
 }
@@ -99,6 +100,23 @@ func (f *fleet) deployAcrossLeaders(dir string) {
 	leader.start()
 	f.allUp(time.Minute)
 	f.through(cached).serves("https://blog.localhost/", "two")
+}
+
+// deployAcrossAPowerLoss leaves the client with a connection that is silent, but never closed.
+func (f *fleet) deployAcrossAPowerLoss(dir string) {
+	leader := f.leader()
+	h := f.via(leader)
+	f.waitingApp(dir, "silent", 10)
+	f.duringBuild("blog", func() { h.mustDeploy(dir, "deploy", ".", "-a", "blog") }, func(*member) { leader.powerOff() })
+	h.must(dir, "git", "remote", "-a", "blog")
+	if remote := f.mustGit(dir, "remote", "get-url", "paas"); strings.Contains(remote, leader.addr+":") {
+		f.t.Errorf("the remote %s names the server that is down", remote)
+	} else {
+		f.mustGit(dir, "ls-remote", "paas")
+	}
+	leader.powerOn()
+	f.allUp(2 * time.Minute)
+	f.through(leader).serves("https://blog.localhost/", "silent")
 }
 
 func (f *fleet) applyAcrossLeaders() {
