@@ -66,7 +66,7 @@ func (s *Session) recordStart(ctx context.Context, job *buildpool.Job) error {
 	s.logName = resumedLogName(out.Build, resumes)
 	if job.ID, s.Result.Build = out.Build, out.Build; start.Resumable {
 		job.HandedOver = func() bool { return s.handedOver(ctx) }
-		text := fmt.Sprintf("Starting build %s, which continues if the leader fails", out.Build)
+		text := fmt.Sprintf("Starting build %s (if the leader fails, follow it: paas builds log %[1]s -a %s)", out.Build, s.App.Name)
 		if orphan != "" {
 			text = fmt.Sprintf("Continuing build %s after a leader change", out.Build)
 		}
