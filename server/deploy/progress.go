@@ -13,7 +13,6 @@ import (
 	"paas/cluster/logline"
 	"paas/server/control"
 	"paas/server/diagnosis"
-	"paas/server/fleet"
 	"paas/server/releaseplan"
 )
 
@@ -225,12 +224,16 @@ func (w *watcher) tellCeded(st *cluster.State, x *cluster.Deployment) {
 	}
 }
 
-// cedes reports whether x ends a, which did well, and has no replica in its slot yet. What
-// has a volume always ends first.
+// cedes reports whether x ends a, which did well, and leaves its slot empty. A replica with a volume always ends first.
 func cedes(st *cluster.State, x *cluster.Deployment, a *cluster.Allocation) bool {
 	if a.Release == x.Release || a.Desired == cluster.DesiredRun || a.DesiredAt.Before(x.CreatedAt) ||
-		len(a.Mounts) > 0 || fleet.HasSuccessor(st, a) {
+		len(a.Mounts) > 0 {
 		return false
+	}
+	for o := range st.ReplicasOf(a.App) { // a successor, or the replica that a was about to replace in a move
+		if o.Type == a.Type && o.Slot == a.Slot && o.Desired == cluster.DesiredRun && o.Live() {
+			return false
+		}
 	}
 	r, err := st.Release(x.App, x.Release)
 	if err != nil {

@@ -73,7 +73,7 @@ func Stranded(st *cluster.State, app cluster.AppName, list []cluster.Unplaced) [
 	out := slices.Clone(list)
 	for a := range st.ReplicasOf(app) {
 		n, err := st.Node(a.Node)
-		if err != nil || !n.Draining || a.Desired != cluster.DesiredRun || !a.Live() || len(a.Mounts) > 0 || HasSuccessor(st, a) {
+		if err != nil || !n.Draining || a.Desired != cluster.DesiredRun || !a.Live() || len(a.Mounts) > 0 || hasSuccessor(st, a) {
 			continue
 		}
 		same := func(u cluster.Unplaced) bool { return u.Type == a.Type && u.Slot == a.Slot }
@@ -88,8 +88,8 @@ func Stranded(st *cluster.State, app cluster.AppName, list []cluster.Unplaced) [
 	return out
 }
 
-// HasSuccessor reports whether another replica is starting or running in the slot of a.
-func HasSuccessor(st *cluster.State, a *cluster.Allocation) bool {
+// hasSuccessor reports whether another replica is starting or running in the slot of a.
+func hasSuccessor(st *cluster.State, a *cluster.Allocation) bool {
 	for o := range st.ReplicasOf(a.App) {
 		if o.Type == a.Type && o.Slot == a.Slot && o.Attempt > a.Attempt && o.Desired == cluster.DesiredRun && o.Live() {
 			return true
