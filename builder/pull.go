@@ -204,8 +204,12 @@ func (j *job) checkRegistry(ctx context.Context, ref string) *cluster.Error {
 func (j *job) pullFailed(ref string, cause *pullError) *cluster.Error {
 	host, _, _ := strings.Cut(cmp.Or(repositoryName(ref), string(cluster.DockerHub)), "/")
 	login := fmt.Sprintf("paas registry login %s --username USER -a %s", host, j.req.App)
+	otherwise := "load it on each node that builds: docker save " + ref + " | ssh NODE docker load"
+	if j.found.Method == detect.MethodImage {
+		otherwise = "upload it: paas deploy --image " + ref + " --local"
+	}
 	e := detect.Failed("image", "image %s was not found locally and cannot be pulled", ref).
-		WithHint("check its name and that the node can reach its registry, or upload it: paas deploy --image " + ref + " --local")
+		WithHint("check its name and that the node can reach its registry, or " + otherwise)
 	switch used := j.loginFor(ref); {
 	case cause.failure == pullRateLimited:
 		e = detect.Failed("image", "cannot pull image %s: the registry's rate limit was reached", ref).

@@ -96,6 +96,15 @@ func TestBaseImagesFallBackOnlyWithoutARegistry(t *testing.T) {
 	}
 }
 
+func TestOnlyAnAppsOwnImageCanBeUploaded(t *testing.T) {
+	for method, want := range map[detect.Method]string{detect.MethodImage: "--local", detect.MethodDockerfile: "docker load"} {
+		_, err := jobOnEngine(t, method, saysUnreachable, "busybox").pull(t.Context(), "base:1", "", "")
+		if e, ok := errors.AsType[*cluster.Error](err); !ok || !strings.HasSuffix(e.Hint, want) {
+			t.Errorf("%s: got %#v", method, err)
+		}
+	}
+}
+
 func TestAllImagesOfAGeneratedDockerfileAreRecorded(t *testing.T) {
 	images := []string{"rust:1", "debian:trixie-slim", "composer:2"}
 	j := jobOnEngine(t, detect.MethodRust, saysRateLimit, images...)
