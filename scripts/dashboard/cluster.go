@@ -61,6 +61,9 @@ func (m *fakeCluster) addNode(i int) {
 			StateAt: m.now.Add(-3 * time.Hour), MemoryBytes: 16 << 30, CPUMilli: 8000, Arch: "amd64",
 			Version: "1.0.0", DockerVersion: "29.1.0", CreatedAt: m.now.Add(-60 * 24 * time.Hour)},
 		Space: []cluster.Space{{Path: "/var/lib/paas", TotalBytes: 100 << 30, FreeBytes: 60 << 30}}}
+	if i == 1 {
+		n.OperatorLabels = map[string]string{cluster.LabelBuilds: cluster.BuildsOn}
+	}
 	if i == 4 {
 		n.State, n.StateAt = cluster.NodeDown, m.now.Add(-14*time.Minute)
 	}

@@ -73,3 +73,12 @@ func TestRefusedVariablesReturnToTheirForm(t *testing.T) {
 		}
 	}
 }
+
+func TestABuildNodeShowsItsLabel(t *testing.T) {
+	send := senderTo(t, newFakeCluster(3, 1, 2))
+	for _, at := range []string{"/cluster", "/nodes/fra-1"} {
+		if status, page := send("GET", at, "", nil); status != 200 || strings.Count(page, ">builds=on<") != 1 {
+			t.Errorf("%s has status %d and contains:\n%s", at, status, page)
+		}
+	}
+}

@@ -211,6 +211,10 @@ func showDeploy(ctx context.Context, v *web.Visit) (*web.View, error) {
 	}
 	page := v.AppView(a, "deploy", p.Row.Word, "/deploys")
 	page.Command, page.Request, page.Body = "paas deployments -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/deployments", p
+	if d.Rollout == nil && d.Build != nil {
+		page.Command = fmt.Sprintf("paas builds log %s -a %s", d.Build.ID, a.Name)
+		page.Request = fmt.Sprintf("/v1/apps/%s/builds/%s", a.Name, d.Build.ID)
+	}
 	return page, nil
 }
 

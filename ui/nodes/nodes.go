@@ -46,8 +46,9 @@ type nodeCard struct {
 	api.NodeInfo
 	Condition      health.Condition
 	Word           string
-	Alone          bool // below the node's name and state
-	ShowRoles      bool // unset for the only node, which has all of them
+	Builds         string // the label that selects or excludes the node for builds, or ""
+	Alone          bool   // below the node's name and state
+	ShowRoles      bool   // unset for the only node, which has all of them
 	MemoryUsed     int
 	MemoryReserved int
 	CPUUsed        int
@@ -136,7 +137,7 @@ func (p *clusterPage) groupByZone(nodes []api.NodeInfo, zones []api.ZoneInfo, no
 }
 
 func cardOf(n *api.NodeInfo, now time.Time) nodeCard {
-	c := nodeCard{NodeInfo: *n, Condition: health.Healthy, Word: "up"}
+	c := nodeCard{NodeInfo: *n, Condition: health.Healthy, Word: "up", Builds: n.BuildMode()}
 	switch {
 	case n.State != cluster.NodeUp:
 		c.Condition, c.Word = health.Broken, "down for "+humanize.Ago(n.StateAt, now)
