@@ -290,7 +290,7 @@ func explainBuildLabel(o *display.Output, n *api.NodeDetail, mode string) {
 	switch {
 	case mode == "" || mode == cluster.BuildsOff:
 	case mode != cluster.BuildsOn && mode != cluster.BuildsOnly:
-		o.Warnf("builds=%s has no effect on builds; use only, on or off", mode)
+		o.Warnf("%s builds as if it had no label, because %q is not one of \"only\", \"on\" and \"off\"", n.Name, mode)
 	case n.FeatureLevel < cluster.LevelBuildNodes:
 		o.Warnf("%s gets builds only after an upgrade", n.Name)
 	case n.Cordoned || n.Draining:
