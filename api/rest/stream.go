@@ -106,6 +106,8 @@ func (s *StreamWriter) Write(p []byte) (int, error) {
 	s.header()
 	// Transports without deadlines (tests) say so; nothing depends on it there.
 	_ = s.http.SetWriteDeadline(time.Now().Add(StreamStall))
+	// Over HTTP/2, a deadline would also end a stream that merely has nothing to send.
+	defer func() { _ = s.http.SetWriteDeadline(time.Time{}) }()
 	n, err := s.res.Write(p)
 	if err == nil {
 		err = s.flush()
