@@ -81,6 +81,11 @@ func (s *Store) Add(ctx context.Context, path string) (name string, err error) {
 // Read calls use with the content of a source, which it first copies from another server if necessary.
 func (s *Store) Read(ctx context.Context, name string, use func(io.Reader) error) error {
 	_, err := os.Stat(s.path(name))
+	if err != nil {
+		if err := s.config.CheckRoom(); err != nil {
+			return err
+		}
+	}
 	for _, id := range s.NearestServers() {
 		if err != nil {
 			err = s.fetch(ctx, id, name)
