@@ -30,6 +30,9 @@ func (c *Client) As(token cluster.Redacted, source string, lastKnown func(why er
 // ServerVersion returns the version in the latest response, or "" if it is unknown.
 func (c *Client) ServerVersion() string { return c.rest.ServerVersion() }
 
+// LastServer returns the host:port of the latest connection, or "".
+func (c *Client) LastServer() string { return c.rest.LastServer() }
+
 // Close closes idle connections.
 func (c *Client) Close() { c.rest.Close() }
 

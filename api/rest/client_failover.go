@@ -162,6 +162,9 @@ func (c *Client) recordServers(h http.Header) {
 	c.config.Learned(servers, c.order.last())
 }
 
+// LastServer returns the host:port of the latest connection, or "".
+func (c *Client) LastServer() string { return c.order.last() }
+
 // maxServers bounds how many servers a client remembers.
 const maxServers = 32
 

@@ -78,7 +78,7 @@ func updateRemotes(ctx context.Context, in *command.Invocation, old, app *api.Ap
 		if at := remotes[name]; at != deploy.GitURL(in, old.GitURL) && in.Target.RemoteApp(at) != old.Name {
 			continue
 		}
-		if err := deploy.SetRemote(ctx, root, name, app.GitURL); err != nil {
+		if err := deploy.MoveRemote(ctx, in, root, name, app.GitURL); err != nil {
 			in.Out.Warnf("git remote %q still points to the old name: %s", name, display.AsError(err).Reason)
 			in.Out.Next("paas git remote -a " + string(app.Name) + " -r " + display.ShellWord(name))
 			continue

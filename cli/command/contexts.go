@@ -62,8 +62,6 @@ type Target struct {
 	Server string
 	Others []string // all servers of a cluster that has several, host:port
 	former []string // URLs that server was before
-	// responder is the host:port from which the latest response came, or "".
-	responder string
 	// learned keeps what others are now; nil keeps nothing.
 	learned func(servers []string, from string)
 	// lastKnown is called with the reason when a response is stale because the cluster has no leader. If it is nil,

@@ -19,9 +19,6 @@ const maxFormer = 8
 func (s Settings) remember(t *Target, servers []string, from string) {
 	was := t.Server
 	moved := t.moved(servers, from)
-	if from != t.responder { // concurrent requests then only read it
-		t.responder = from
-	}
 	if slices.Equal(t.Others, servers) && !moved {
 		return
 	}
@@ -57,11 +54,11 @@ func (t *Target) moved(servers []string, from string) bool {
 	return true
 }
 
-// Responding returns the URL of t's server, or of the one that this command has used in its place. A name or a gateway
-// stays, because it may lead to several servers.
-func (t *Target) Responding() string {
-	if slices.Contains(t.Others, strings.TrimPrefix(t.Server, "https://")) && slices.Contains(t.Others, t.responder) {
-		return "https://" + t.responder
+// Reachable returns the URL of t's server, or of the one at host:port that a client has used in its place. A name or a
+// gateway stays, because it may lead to several servers.
+func (t *Target) Reachable(used string) string {
+	if slices.Contains(t.Others, strings.TrimPrefix(t.Server, "https://")) && slices.Contains(t.Others, used) {
+		return "https://" + used
 	}
 	return t.Server
 }

@@ -76,9 +76,8 @@ func TestACommandKnowsWhichServerHasResponded(t *testing.T) {
 		{"paas.example.com:7443", second, "paas.example.com:7443"},
 	} {
 		target := &Target{Server: "https://" + c.server, Others: []string{first, second}}
-		Settings{Dir: t.TempDir()}.remember(target, target.Others, c.from)
-		if got := target.Responding(); got != "https://"+c.want || target.Server != "https://"+c.server {
-			t.Errorf("%+v: got %s, and the context has %s", c, got, target.Server)
+		if got := target.Reachable(c.from); got != "https://"+c.want {
+			t.Errorf("%+v: got %s", c, got)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func connectGit(ctx context.Context, in *command.Invocation, dir, remote, at str
 			return "", err
 		}
 	}
-	return "", SetRemote(ctx, dir, remote, at)
+	return "", setRemote(ctx, dir, remote, at)
 }
 
 // configureHTTPS sets the CA and the credential helper for the server of a URL.
@@ -123,8 +123,19 @@ func otherCluster(in *command.Invocation, at string) bool {
 	return false
 }
 
-// SetRemote points a remote to at.
-func SetRemote(ctx context.Context, dir, remote, at string) error {
+// MoveRemote points an existing remote to an HTTPS URL, and prepares git for its server if that is another one.
+func MoveRemote(ctx context.Context, in *command.Invocation, dir, remote, at string) error {
+	was, _ := baseURL(command.GitRemotes(ctx, dir)[remote]) // "" differs from any server
+	if !strings.HasPrefix(at, was+"/") {
+		if err := configureHTTPS(ctx, in, dir, at); err != nil {
+			return err
+		}
+	}
+	return setRemote(ctx, dir, remote, at)
+}
+
+// setRemote points a remote to at.
+func setRemote(ctx context.Context, dir, remote, at string) error {
 	change := []string{"remote", "add", "--", remote, at}
 	if old, ok := command.GitRemotes(ctx, dir)[remote]; ok && old == at {
 		return nil
@@ -173,7 +184,7 @@ func helperProgram(goos, exe, found string) string {
 // may be unreachable from here, and the leader may change. Every server accepts pushes.
 func GitURL(in *command.Invocation, at string) string {
 	u, err := url.Parse(at)
-	base, baseErr := baseURL(in.Target.Responding())
+	base, baseErr := baseURL(in.Target.Reachable(in.Client.LastServer()))
 	if err != nil || baseErr != nil || !strings.HasPrefix(base, "https://") { // git cannot use an address without TLS
 		return at
 	}

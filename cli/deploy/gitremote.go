@@ -119,7 +119,7 @@ func linkSSHRemote(ctx context.Context, in *command.Invocation, root, remote str
 // linkURL connects the work tree at root to app.GitURL.
 func linkURL(ctx context.Context, in *command.Invocation, root, remote string, app *api.AppInfo) error {
 	if at := command.GitRemotes(ctx, root)[remote]; at != presentURL(at, app) && !otherCluster(in, at) {
-		if err := SetRemote(ctx, root, remote, presentURL(at, app)); err != nil {
+		if err := setRemote(ctx, root, remote, presentURL(at, app)); err != nil {
 			return err
 		}
 	}

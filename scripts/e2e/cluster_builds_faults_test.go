@@ -108,12 +108,14 @@ func (f *fleet) deployAcrossAPowerLoss(dir string) {
 	h := f.via(leader)
 	f.waitingApp(dir, "silent", 10)
 	f.duringBuild("blog", func() { h.mustDeploy(dir, "deploy", ".", "-a", "blog") }, func(*member) { leader.powerOff() })
-	h.must(dir, "git", "remote", "-a", "blog")
-	if remote := f.mustGit(dir, "remote", "get-url", "paas"); strings.Contains(remote, leader.addr+":") {
-		f.t.Errorf("the remote %s names the server that is down", remote)
-	} else {
-		f.mustGit(dir, "ls-remote", "paas")
+	for _, args := range [][]string{{"git", "remote", "-a", "blog"}, {"apps", "rename", "blog", "moved"}} {
+		repo := f.t.TempDir()
+		f.mustGit(repo, "init")
+		f.mustGit(repo, "remote", "add", "paas", "https://"+leader.addr+":7443/git/blog.git")
+		h.must(repo, args...)
+		f.mustGit(repo, "ls-remote", "paas")
 	}
+	h.must(f.home, "apps", "rename", "moved", "blog")
 	leader.powerOn()
 	f.allUp(2 * time.Minute)
 	f.through(leader).serves("https://blog.localhost/", "silent")
