@@ -17,7 +17,7 @@ func (m *model) importVolume(app cluster.AppName, n int) error {
 	if err != nil {
 		return err
 	}
-	if n%2 == 1 {
+	if n%2 == 1 && m.user == nil { // check needs the rights of the owner
 		before, broken := m.write(v), errors.New("the source has failed")
 		err := m.client().ImportVolume(m.ctx(), app, v.Name, io.MultiReader(strings.NewReader("a part"), iotest.ErrReader(broken)), nil)
 		if !errors.Is(err, broken) {

@@ -9,14 +9,20 @@ import (
 	"paas/cluster"
 )
 
-// rehearse tries a release command, which fails if n is odd.
+// rehearse tries a release command, which fails if n is odd. A Compose service takes no commands from a Procfile.
 func (m *model) rehearse(app cluster.AppName, n int) error {
 	files := map[string]string{"Procfile": fmt.Sprintf("web: ok\nrelease: exit %d\n", n%2)}
+	fails := n%2 == 1
+	if a := m.state().LookupApp(app); a != nil {
+		if current, err := m.state().Release(app, a.Current); err == nil && current.Declaration != nil {
+			fails = false
+		}
+	}
 	return m.leavesNothing(app, func() error {
 		_, err := m.client().DeploySource(m.ctx(), app, api.DeploySource{Archive: sourceArchive(m.t, files), Rehearse: api.RehearseIsolated}, nil)
-		if n%2 == 1 && cluster.HasCode(err, "rehearsal.command") {
+		if fails && cluster.HasCode(err, "rehearsal.command") {
 			return nil
-		} else if n%2 == 1 && err == nil {
+		} else if fails && err == nil {
 			return errors.New("a failing command has passed")
 		}
 		return err

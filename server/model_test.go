@@ -137,7 +137,7 @@ func TestModelScenarios(t *testing.T) {
 			{"open a window", 0, 0}}},
 		"a rehearsal changes nothing": {refused: []int{0, 1}, steps: []modelStep{{"viewer: rehearse", 0, 0}, {"rehearse", 1, 0},
 			{"blog's developer: rehearse", 0, 1}, {"rename a database", 0, 0}, {"rename", 0, 0}, {"restore a database in place", 0, 0},
-			{"rehearse", 0, 0}, {"rotate", 1, 0}, {"rehearse in a task", 2, 9}}},
+			{"rehearse", 0, 0}, {"rotate", 1, 0}, {"rehearse in a task", 2, 9}, {"rehearse", 2, 1}}},
 		"a rollback with data keeps links, settings and the newer data": {refused: []int{0}, steps: []modelStep{
 			{"roll back with data", 0, 0}, {"set a job", 0, 1}, {"roll back a migration", 0, 3},
 			{"rotate", 0, 0}, {"rename", 0, 0}, {"restore a database in place", 0, 0},

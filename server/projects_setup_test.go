@@ -84,6 +84,9 @@ func (m *model) applyWithSetup(a, b int) error {
 		fmt.Sprintf(`setup: {image: "setup:%d", command: exit %d, restart: "no", depends_on: [web]}`, m.next(), b%2))
 	services[0] = strings.Replace(services[0], "{", "{x-paas: {setup: setup}, ", 1)
 	err := m.applyServices(services, m.confirm)
+	if cluster.KindOf(err) == cluster.KindUnplaceable { // applyServices has verified the lack of room
+		return err
+	}
 	if fails != (cluster.KindOf(err) == cluster.KindRolloutFailed) || !fails && err != nil {
 		return fmt.Errorf("the setup job exits with %d, and the apply returns %v (%v)", b%2, err, cluster.KindOf(err))
 	}
