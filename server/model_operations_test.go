@@ -550,7 +550,7 @@ func (m *model) takeStarted() (all []mesh.Assignment) {
 func (m *model) review(_, b int) error {
 	c, app, branch := m.client(), m.names[0], fmt.Sprint("b", m.next())
 	_ = c.RemoveReviews(m.ctx(), app) // they may be off
-	if err := cmp.Or(m.settle(), m.leader().pushInBubble(app, branch), errorOf(c.SetReviews(m.ctx(), app, cluster.ReviewSettings{CopyData: b%2 == 1})),
+	if err := cmp.Or(m.settle(), m.leader().addBranch(app, branch), errorOf(c.SetReviews(m.ctx(), app, cluster.ReviewSettings{CopyData: b%2 == 1})),
 		errorOf(c.DeployReview(m.ctx(), app, api.ReviewRef{ID: cluster.ReviewID("branch:" + branch)}))); err != nil {
 		return err
 	}

@@ -49,7 +49,7 @@ func TestAReviewAppIsAsPrivateAsItsParent(t *testing.T) {
 		}
 		const private, public = "services: {admin: {image: 'a:1', user: nobody}}", "services: {admin: {image: 'a:1', ports: ['80:80']}}"
 		h.apply(private)
-		if err := h.pushInBubble("shop-admin", "topic"); err != nil {
+		if err := h.addBranch("shop-admin", "topic"); err != nil {
 			t.Fatal(err)
 		}
 		if r := h.reviewTopic("shop-admin"); r.State != api.ReviewLive || r.URL != child+".internal" {
@@ -77,7 +77,7 @@ func TestAReviewAppDoesNotRunWithoutASecretOfItsCommand(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.apply("services: {admin: {image: 'a:1', command: 'ok ${SERVICE_PASSWORD_ADMIN}'}}")
-		if err := h.pushInBubble("shop-admin", "topic"); err != nil {
+		if err := h.addBranch("shop-admin", "topic"); err != nil {
 			t.Fatal(err)
 		}
 		if r := h.reviewTopic("shop-admin"); !strings.Contains(r.Reason, "needs the variable SERVICE_PASSWORD_ADMIN") {
