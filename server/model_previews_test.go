@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"paas/api"
 	"paas/api/mesh"
@@ -42,7 +43,11 @@ func (m *model) compareWith(app cluster.AppName, p *api.Preview, refusal error, 
 func (m *model) compareWithPlan(plan *api.ProjectPlan, apply func() error) error {
 	var checks []func(*api.Preview) error
 	for _, s := range plan.Services {
-		checks = append(checks, m.expect(s.App))
+		check := m.expect(s.App)
+		if mayBeDown(plan, s.Service) {
+			check = withOrWithoutDowntime(check)
+		}
+		checks = append(checks, check)
 	}
 	err := cmp.Or(apply(), m.settle())
 	for i, s := range plan.Services {
@@ -60,7 +65,18 @@ func (m *model) compareWithPlan(plan *api.ProjectPlan, apply func() error) error
 	return err
 }
 
+func withOrWithoutDowntime(check func(*api.Preview) error) func(*api.Preview) error {
+	return func(p *api.Preview) error {
+		down := *p
+		if down.Downtime = "possible"; check(&down) == nil {
+			return nil
+		}
+		return check(p)
+	}
+}
+
 // expect returns a function that compares a preview with what has happened to an app's replica since this call.
+// The function may be called repeatedly.
 func (m *model) expect(app cluster.AppName) func(*api.Preview) error {
 	replica := func() mesh.Assignment {
 		a := pick(m.replicas(app), 0)
@@ -110,7 +126,7 @@ func (m *model) watchOverlap(app cluster.AppName) (result func() bool) {
 			return len(slices.DeleteFunc(slices.Collect(st.ReplicasOf(app)), stopping)) > 1, nil
 		}) == nil
 	}()
-	return func() bool { cancel(); return <-seen }
+	return sync.OnceValue(func() bool { cancel(); return <-seen })
 }
 
 // differences names the variables of users, and the other properties, in which two replicas differ.

@@ -79,13 +79,6 @@ func (p *pass) planGate(s *service, c command.Command) error {
 	return err
 }
 
-// recordRestart records in a plan that the changes since an earlier state replace the service's replicas.
-func (p *pass) recordRestart(s *service, before *cluster.State) {
-	if p.report == nil {
-		s.plan.Restart, s.plan.Downtime = true, s.plan.Downtime || releaseplan.Describe(before, p.st, s.plan.App).Downtime != ""
-	}
-}
-
 // commandFor returns the command that makes an update without a build.
 func (p *pass) commandFor(s *service, u *update) command.Command {
 	if !u.newImage && p.current(s) == nil && s.CopyOf == nil {

@@ -1,0 +1,56 @@
+package server
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"paas/api"
+)
+
+// mayBeDown reports whether a plan warns that other services may take the room of a rolling restart.
+func mayBeDown(plan *api.ProjectPlan, service string) bool {
+	return slices.ContainsFunc(plan.Notes, func(n api.PlanNote) bool {
+		return n.Service == service && strings.Contains(n.Text, "may cause downtime")
+	})
+}
+
+func TestAPlanWarnsOfRestartsThatCompeteForRoom(t *testing.T) {
+	const capacity = 8 // replicas on the host
+	for _, c := range []struct {
+		name         string
+		free         int
+		services     string
+		down, atRisk []string
+	}{
+		{"one restart", 1, `a: {image: "a:2"}, b: {image: "b:1"}`, nil, nil},
+		{"two restarts with room for both", 2, `a: {image: "a:2"}, b: {image: "b:2"}`, nil, nil},
+		{"two restarts with room for one", 1, `a: {image: "a:2"}, b: {image: "b:2"}`, nil, []string{"a", "b"}},
+		{"two restarts without room", 0, `a: {image: "a:2"}, b: {image: "b:2"}`, []string{"a", "b"}, nil},
+		{"a restart and a new service", 1, `a: {image: "a:2"}, b: {image: "b:1"}, c: {image: "c:1"}`, nil, []string{"a"}},
+		{"a restart and a scale-up", 1, `a: {image: "a:2"}, b: {image: "b:1", scale: 2}`, nil, []string{"a"}},
+		{"the other one stops first", 1, `a: {image: "a:2"}, b: {image: "b:2", deploy: {update_config: {order: stop-first}}}`, []string{"b"}, nil},
+	} {
+		runInBubble(t, c.name, func(t *testing.T) {
+			h := newHost(t)
+			file := func(services string) string {
+				return fmt.Sprintf(`services: {%s, rest: {image: "rest:1", scale: %d}}`, services, capacity-2-c.free)
+			}
+			h.apply(file(`a: {image: "a:1"}, b: {image: "b:1"}`))
+			plan, text := h.plan(h.translate(file(c.services)))
+			var down, atRisk []string
+			for _, s := range plan.Services {
+				if s.Downtime {
+					down = append(down, s.Service)
+				}
+				if mayBeDown(plan, s.Service) {
+					atRisk = append(atRisk, s.Service)
+				}
+			}
+			if !slices.Equal(down, c.down) || !slices.Equal(atRisk, c.atRisk) {
+				t.Errorf("%v are down and %v may be, want %v and %v:\n%s", down, atRisk, c.down, c.atRisk, text)
+			}
+		})
+	}
+}
