@@ -121,10 +121,35 @@ func (m *model) cloneShop(a, entries int) error {
 		return cluster.Conflict("unplaceable", "there is no room")
 	}
 	in.IfPlan = plan.ID
-	if err := cmp.Or(m.runInterruptedTask(entries, api.TaskStep{Clone: &in}), m.settle()); err != nil {
+	err = cmp.Or(m.runInterruptedTask(entries, api.TaskStep{Clone: &in}), m.settle())
+	switch {
+	case m.setupFails():
+		return m.wantClosedClone(err)
+	case err != nil:
 		return err
 	}
 	return m.wantClone(backedUp)
+}
+
+// setupFails reports whether shop has the failing setup job of applyWithSetup.
+func (m *model) setupFails() bool {
+	app := m.state().Members("shop")["setup"]
+	if app == nil {
+		return false
+	}
+	r, err := m.state().Release(app.Name, app.Current)
+	return err == nil && strings.HasSuffix(strings.Join(r.Processes[cluster.ProcessMain].Command, " "), "exit 1")
+}
+
+// wantClosedClone requires that a clone has ended at its setup job without admitting visitors, and then destroys it.
+func (m *model) wantClosedClone(failure error) error {
+	if !strings.Contains(fmt.Sprint(failure), "service setup: did not succeed") {
+		return fmt.Errorf("the setup job fails, and the clone returns %v", failure)
+	}
+	if web := m.state().Members(modelEnvironment)["web"]; web == nil || !m.closed(web.Name) {
+		return fmt.Errorf("the clone's setup job has failed, but its web service is not closed: %+v", web)
+	}
+	return m.destroyClone(0, 0)
 }
 
 // wantClone requires that the clone has each service of shop in one release, with the content of its backup or none.

@@ -119,6 +119,7 @@ func TestModelScenarios(t *testing.T) {
 			{"review", 3, 10}, {"apply with a seed", 3, 0}}},
 		"a plan warns if another service may take the room of a restart": {steps: []modelStep{{"apply with a seed", 4, 7}, {"clone", 4, 7},
 			{"restore a volume and attach it", 11, 1}, {"apply with a seed", 11, 6}}},
+		"a clone stays closed if its setup job fails": {steps: []modelStep{{"apply with a setup job", 5, 1}, {"clone", 11, 1}, {"clone", 0, 0}}},
 		"a catalog keeps its commit": {refused: []int{0, 2, 4, 9}, steps: []modelStep{{"developer: add a catalog", 0, 0},
 			{"add a catalog", 0, 0}, {"add a catalog", 0, 0}, {"change the leader", 0, 0}, {"viewer: update a catalog", 0, 0},
 			{"add a catalog", 1, 0}, {"update a catalog", 0, 0}, {"restart the leader", 0, 0}, {"remove a catalog", 0, 0},
