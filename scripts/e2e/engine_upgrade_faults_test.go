@@ -62,8 +62,8 @@ func TestFaultEngineFresh(t *testing.T) {
 	if out, errs, code := m.paas(base, "rebuild"); code != 0 || strings.Contains(out+errs, "Pulling") {
 		t.Errorf("the image is no longer this host's own after a build has used it: exit %d\n%s%s", code, out, errs)
 	}
-	if _, errs, _ := m.paas(base, "deploy", "--image", "busybox:latest", "--dry-run"); strings.Contains(errs, "Pulling") {
-		t.Errorf("a deployment of the image itself asked a registry:\n%s", errs)
+	if out, errs, code := m.paas(base, "deploy", "--image", "busybox:latest", "--dry-run"); code != 0 || strings.Contains(out+errs, "Pulling") {
+		t.Errorf("a deployment of the image itself failed or asked a registry: exit %d\n%s%s", code, out, errs)
 	}
 	m.serves("https://base.localhost/", "version=v1")
 
