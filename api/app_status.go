@@ -126,6 +126,10 @@ func (a *AppInfo) StatusText() string {
 		return a.Canary.String()
 	case AppIsRollingOut:
 		return fmt.Sprintf("%s rolling out", a.Deployment.Release)
+	case AppIsBuilding:
+		if a.Build != nil && a.Build.Queued {
+			return "build queued"
+		}
 	case AppHasFailedRelease:
 		return fmt.Sprintf("%s %s", a.Last.Release, a.Last.FailureText())
 	case AppHasNoRelease:

@@ -22,7 +22,7 @@ type Build struct {
 	Bases []Base `json:"bases,omitempty"`
 	// Builders has a node for each architecture. It is empty in a cluster of one node, and for a prebuilt image.
 	Builders []Builder `json:"builders,omitempty"`
-	// Queued is set while a running build waits for a node. It is not stored; the leader adds it to the routes of builds.
+	// Queued is set while a running build waits for a node. It is not stored; the leader adds it to its responses.
 	Queued bool `json:"queued,omitempty" cbor:"-"`
 
 	// Resumable is set while the next leader would continue the build, and Resumes counts the leaders that have.

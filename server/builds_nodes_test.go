@@ -237,6 +237,12 @@ func TestBuildsSpreadOverBuildNodesAndReturnToTheirCaches(t *testing.T) {
 		if own, err := g[1].client.Builds(t.Context(), queued[0].App); err != nil || !own[0].Queued || own[0].State != cluster.BuildRunning {
 			t.Errorf("the app lists %+v, %v", own, err)
 		}
+		for _, name := range apps {
+			want := map[bool]string{true: "build queued", false: "building"}[name == queued[0].App]
+			if app, err := g[1].client.App(t.Context(), name); err != nil || app.Status() != api.AppIsBuilding || app.StatusText() != want {
+				t.Errorf("%s is not shown as %q: %+v, %v", name, want, app, err)
+			}
+		}
 		passTime(slowBuildTime)
 		for range apps {
 			if err := await.Receive(t, "a deployment ends", done); err != nil {

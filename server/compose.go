@@ -60,7 +60,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 	runner := runs.New(p, runs.Config{Assigner: s.fleet.Assigner(), OneOffs: s.fleet.OneOffs(), Node: sessions.Node})
 	s.composeData(c, deployer, sessions)
 	temporary = children.New(p, s.data)
-	manager := apps.New(p, apps.Config{Deployer: deployer, Git: s.git, Databases: s.data, Fleet: s.fleet, Runs: runner,
+	manager := apps.New(p, apps.Config{Deployer: deployer, Builds: pool, Git: s.git, Databases: s.data, Fleet: s.fleet, Runs: runner,
 		Passwords: passwords, Node: sessions.Node, Metrics: s.observer.Metrics().Metrics})
 	s.upgrades = upgrade.New(p, upgrade.Config{Dir: s.layout.upgrade(), Keys: c.ReleaseKeys, Peers: s.peers,
 		Order: sessions.Upgrade, WriteBackup: s.trust.writeStateBackup})

@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/buildpool"
 	"paas/server/control"
 	"paas/server/databases"
 	"paas/server/deploy"
@@ -21,6 +22,7 @@ type appService struct {
 	*control.Plane
 	databases   *databases.Manager
 	deployer    *deploy.Deployer
+	builds      *buildpool.Pool
 	git         *githost.Host
 	sweeper     *sweeper
 	runs        api.RunService
@@ -143,6 +145,9 @@ func (s *appService) info(st *cluster.State, app *cluster.App, errorShare float6
 	}
 	if p := st.ProjectOf(app); p != nil && app.Project != nil {
 		in.Outdated = p.Outdated(app)
+	}
+	if in.Build != nil {
+		in.Build = new(s.builds.Describe(in.Build))
 	}
 	in.ErrorShare = errorShare
 	in.ServerStatus = in.Status()

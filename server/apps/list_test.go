@@ -12,13 +12,15 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/scripts/scale"
+	"paas/server/buildpool"
 	"paas/server/control/controltest"
 	"paas/server/databases"
 )
 
 func newListService(t testing.TB) *listService {
 	p := controltest.New(t)
-	return &listService{appService: &appService{Plane: p, databases: databases.New(p, databases.Config{})}}
+	return &listService{appService: &appService{Plane: p, databases: databases.New(p, databases.Config{}),
+		builds: buildpool.New(p, buildpool.Config{})}}
 }
 
 // changeApp makes a random change that can affect an app's summary.

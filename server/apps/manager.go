@@ -7,6 +7,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/buildpool"
 	"paas/server/control"
 	"paas/server/databases"
 	"paas/server/deploy"
@@ -17,6 +18,7 @@ import (
 // Config configures a Manager.
 type Config struct {
 	Deployer  *deploy.Deployer
+	Builds    *buildpool.Pool
 	Git       *githost.Host
 	Databases *databases.Manager
 	Fleet     *fleet.Fleet
@@ -48,7 +50,7 @@ func (m *Manager) Part() control.Part {
 		Always: []control.Loop{{Name: "retention", Run: m.sweeper.Run}},
 		API: func(s *api.Services) {
 			apps := &appService{
-				Plane: p, deployer: c.Deployer, git: c.Git, sweeper: m.sweeper, runs: c.Runs, databases: c.Databases,
+				Plane: p, deployer: c.Deployer, builds: c.Builds, git: c.Git, sweeper: m.sweeper, runs: c.Runs, databases: c.Databases,
 				crashLogs: c.Fleet.CrashLogs(), errorShares: newErrorShares(c.Metrics),
 			}
 			s.Apps, s.AppLists = apps, &listService{appService: apps}

@@ -55,6 +55,23 @@ func (q *queue) waits(job cluster.BuildID) bool {
 		!slices.ContainsFunc(q.tickets, func(t *ticket) bool { return t.job == job && t.build.Node != "" })
 }
 
+// load counts the other builds that run on the nodes that t has requested, and those that wait for one of them.
+func (q *queue) load(t *ticket) (running, waiting int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	requested := func(id cluster.NodeID) bool { return slices.Contains(t.build.Nodes, id) }
+	for _, other := range q.tickets {
+		switch b := other.build; {
+		case other == t:
+		case requested(b.Node):
+			running++
+		case b.Node == "" && slices.ContainsFunc(b.Nodes, requested):
+			waiting++
+		}
+	}
+	return running, waiting
+}
+
 // vacate frees the slot of a build, which then waits for its next request.
 func (q *queue) vacate(t *ticket) { q.update(func() { t.build.Node, t.build.Nodes = "", nil }) }
 

@@ -107,7 +107,7 @@ func (r *run) queued(st *cluster.State) scheduler.QueuedBuild {
 
 // place waits for a slot, and records its node.
 func (r *run) place(ctx context.Context, t *ticket) (cluster.NodeID, error) {
-	for told := ""; ; {
+	for toldOfBuilds, toldOfNodes := false, false; ; {
 		nodes, err := r.candidates(r.Store.State())
 		if err != nil {
 			return "", err
@@ -115,14 +115,13 @@ func (r *run) place(ctx context.Context, t *ticket) (cluster.NodeID, error) {
 		if node := r.queue.request(t, nodes); node != "" {
 			return node, r.record(ctx, node)
 		}
-		text := "Waiting for another build to finish"
-		if len(nodes) == 0 {
-			text = "Waiting for a build node"
+		switch {
+		case len(nodes) == 0 && !toldOfNodes:
+			r.request.Step("Waiting for a build node")
+		case len(nodes) > 0 && !toldOfBuilds:
+			r.request.Step(waitText(r.queue.load(t)))
 		}
-		if text != told {
-			r.request.Step(text)
-			told = text
-		}
+		toldOfBuilds, toldOfNodes = len(nodes) > 0, len(nodes) == 0
 		select {
 		case <-t.placed:
 		case <-time.After(time.Second): // nodes and their labels may have changed
@@ -130,6 +129,15 @@ func (r *run) place(ctx context.Context, t *ticket) (cluster.NodeID, error) {
 			return "", context.Cause(ctx)
 		}
 	}
+}
+
+// waitText names no apps, because the user may have no role in them.
+func waitText(running, waiting int) string {
+	text := fmt.Sprintf("Waiting for another build to finish: %d running", running)
+	if waiting > 0 {
+		text += fmt.Sprintf(", %d more queued", waiting)
+	}
+	return text
 }
 
 // candidates returns the nodes for r. There may be none while it is worth waiting for one.

@@ -95,6 +95,9 @@ func Of(a *api.AppInfo) Summary {
 		s.Sentence, s.Since = fmt.Sprintf("%s is rolling out.", a.Deployment.Release), a.Deployment.CreatedAt
 	case api.AppIsBuilding:
 		s.Sentence, s.Since = "A new release is being built.", a.Build.CreatedAt
+		if a.Build.Queued {
+			s.Sentence = "Its build starts when a build node is free."
+		}
 	case api.AppHasFailedBuild:
 		s.Sentence, s.Since = BuildFailure(a), a.Build.FinishedAt
 	case api.AppHasFailedRelease:

@@ -16,6 +16,13 @@ func TestUnwritableDatabaseShowsTheReason(t *testing.T) {
 	}
 }
 
+func TestAQueuedBuildIsNotCalledBuilding(t *testing.T) {
+	got := Of(&api.AppInfo{Build: &cluster.Build{State: cluster.BuildRunning, Queued: true}})
+	if got.Condition != Changing || got.Note != "build queued" || !strings.Contains(got.Sentence, "when a build node is free") {
+		t.Errorf("the summary is %+v", got)
+	}
+}
+
 func TestJudgeNamesTheWorstFirst(t *testing.T) {
 	app := func(change func(*api.AppInfo)) *api.AppInfo {
 		a := &api.AppInfo{App: cluster.App{Name: "blog", Current: 7, Latest: 7}, Healthy: 3, Wanted: 3}
