@@ -31,6 +31,9 @@ func TestAPlanWarnsOfRestartsThatCompeteForRoom(t *testing.T) {
 		{"a restart and a new service", 1, `a: {image: "a:2"}, b: {image: "b:1"}, c: {image: "c:1"}`, nil, []string{"a"}},
 		{"a restart and a scale-up", 1, `a: {image: "a:2"}, b: {image: "b:1", scale: 2}`, nil, []string{"a"}},
 		{"the other one stops first", 1, `a: {image: "a:2"}, b: {image: "b:2", deploy: {update_config: {order: stop-first}}}`, []string{"b"}, nil},
+		{"the other one stops first and grows", 1, `a: {image: "a:2"},
+  b: {image: "b:2", mem_reservation: 256m, deploy: {update_config: {order: stop-first}}}`, []string{"b"}, []string{"a"}},
+		{"the other one waits", 1, `a: {image: "a:2"}, b: {image: "b:2", depends_on: [a]}`, nil, []string{"b"}},
 	} {
 		runInBubble(t, c.name, func(t *testing.T) {
 			h := newHost(t)

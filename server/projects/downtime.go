@@ -23,17 +23,44 @@ func (p *pass) noteContestedRoom() {
 	if len(rolling) == 0 {
 		return
 	}
-	crowded, _ := whatif.Place(p.st, p.by.At)
-	lacksRoom := func(s *service) bool { return countReplicas(crowded, s) == countReplicas(p.st, s) }
-	if !slices.ContainsFunc(rolling, lacksRoom) {
-		return
+	st := p.withoutThoseThatStopFirst()
+	crowded, _ := whatif.Place(st, p.by.At)
+	if !slices.ContainsFunc(rolling, func(s *service) bool { return countReplicas(crowded, s) == countReplicas(st, s) }) {
+		return // all fit together, so the passes for each service are not needed
 	}
 	for _, s := range rolling {
-		if scheduler.Downtime(p.before, crowded, s.plan.App, s.processType()) != "" {
+		last := p.placeExcept(st, p.withDependents(s))
+		if scheduler.Downtime(p.before, last, s.plan.App, s.processType()) != "" {
 			p.note(s, "", "to avoid that, change one service at a time",
 				"its restart may cause downtime, because other services may take the room for its second replica")
 		}
 	}
+}
+
+// withoutThoseThatStopFirst returns the planned state without the replicas of the services that have downtime.
+func (p *pass) withoutThoseThatStopFirst() *cluster.State {
+	d := p.st.Draft(p.st.Index() + 1)
+	for _, s := range p.services {
+		for a := range p.st.ReplicasOf(s.plan.App) {
+			if s.plan.Downtime {
+				d.RemoveAllocation(a)
+			}
+		}
+	}
+	return d.State()
+}
+
+// withDependents returns s, and the services that an apply releases only after it.
+func (p *pass) withDependents(s *service) []*service {
+	all := []*service{s}
+	for i := 0; i < len(all); i++ {
+		for _, other := range p.services {
+			if slices.Contains(other.DependsOn, all[i].Name) && !slices.Contains(all, other) {
+				all = append(all, other)
+			}
+		}
+	}
+	return all
 }
 
 // rolls reports whether a plan starts a new replica of a service next to one that runs.

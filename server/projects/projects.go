@@ -108,7 +108,9 @@ func (m *Manager) PlanIn(ctx context.Context, st *cluster.State, in api.Project)
 	p.prepare(ctx)
 	p.each("", p.planRelease)
 	p.listOrphans()
-	p.noteContestedRoom()
+	if len(p.refusals) == 0 {
+		p.noteContestedRoom()
+	}
 	if project, _ := st.Project(in.Name); project.Source != nil && !project.Source.Paused && !in.Committed {
 		p.notes = append(p.notes, api.PlanNote{Text: "the project follows " + project.Source.URL + ", whose next commit overwrites this file",
 			Hint: "commit the change instead, or run: paas source pause -p " + string(in.Name)})

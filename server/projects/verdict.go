@@ -65,16 +65,20 @@ func (p *pass) verdict() *api.PlanVerdict {
 // placePinned returns st with the replicas of the services that have a volume. They keep their node during an apply, so
 // the other services must not be given their room.
 func (p *pass) placePinned(st *cluster.State, pinned []string) *cluster.State {
-	others := slices.DeleteFunc(slices.Clone(p.services), func(s *service) bool { return slices.Contains(pinned, s.Name) })
+	return p.placeExcept(st, slices.DeleteFunc(slices.Clone(p.services), func(s *service) bool { return slices.Contains(pinned, s.Name) }))
+}
+
+// placeExcept returns st with all replicas placed that fit, except those of the given services.
+func (p *pass) placeExcept(st *cluster.State, skipped []*service) *cluster.State {
 	d := st.Draft(st.Index() + 1)
-	for _, s := range others {
+	for _, s := range skipped {
 		stopped := *p.app(s)
 		stopped.Stopped = []cluster.ProcessType{s.processType()}
 		d.PutApp(stopped)
 	}
 	st, _ = p.place(d.State())
 	d = st.Draft(st.Index() + 1)
-	for _, s := range others {
+	for _, s := range skipped {
 		d.PutApp(*p.app(s))
 	}
 	return d.State()
