@@ -49,6 +49,8 @@ type pass struct {
 	plan     cluster.Plan
 	// destinations caches the results of destinationsIn.
 	destinations map[*zone]*destinations
+	// vacancies is nil until awaitsVacancy needs it.
+	vacancies []vacancy
 	// pins are the nodes that this plan gives to volumes without one.
 	pins map[*cluster.Volume]cluster.NodeID
 	// inputs records what the decisions about the current app depend on; nil outside of planApp.

@@ -45,7 +45,7 @@ func (p *pass) fitsAfter(g *group, r *replica) bool {
 }
 
 // makeRoom stops a replica whose place n, or another replica of its type, can take. It reports whether it did so, or
-// will once the replicas ahead of n in the update are done; until then n is waiting, not stuck.
+// whether other replicas must get ready or end first; until then n is waiting, not stuck.
 func (p *pass) makeRoom(n *need) bool {
 	g := n.group
 	if n.cover == nil || g.removed {
@@ -58,7 +58,9 @@ func (p *pass) makeRoom(n *need) bool {
 	if r == nil {
 		return later
 	}
-	p.drain(r)
+	if !p.awaitsVacancy(n) {
+		p.drain(r)
+	}
 	return true
 }
 
