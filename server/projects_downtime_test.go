@@ -5,8 +5,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"paas/api"
+	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // mayBeDown reports whether a plan warns that other services may take the room of a rolling restart.
@@ -33,7 +36,9 @@ func TestAPlanWarnsOfRestartsThatCompeteForRoom(t *testing.T) {
 		{"the other one stops first", 1, `a: {image: "a:2"}, b: {image: "b:2", deploy: {update_config: {order: stop-first}}}`, []string{"b"}, nil},
 		{"the other one stops first and grows", 1, `a: {image: "a:2"},
   b: {image: "b:2", mem_reservation: 256m, deploy: {update_config: {order: stop-first}}}`, []string{"b"}, []string{"a"}},
-		{"the other one waits", 1, `a: {image: "a:2"}, b: {image: "b:2", depends_on: [a]}`, nil, []string{"b"}},
+		{"the other one waits", 1, `a: {image: "a:2"}, b: {image: "b:2", depends_on: [a]}`, nil, nil},
+		{"the other one waits, and a new one does not", 1, `a: {image: "a:2"}, b: {image: "b:2", depends_on: [a]}, c: {image: "c:1"}`,
+			nil, []string{"a", "b"}},
 	} {
 		runInBubble(t, c.name, func(t *testing.T) {
 			h := newHost(t)
@@ -56,4 +61,25 @@ func TestAPlanWarnsOfRestartsThatCompeteForRoom(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOrderedRestartsShareTheRoomForOneReplica(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		const file = `services: {a: {image: "a:%[1]d", command: linger gate}, b: {image: "b:%[1]d", depends_on: [a]},
+  rest: {image: "rest:1", scale: 5}}`
+		h.apply(fmt.Sprintf(file, 1))
+		applied := make(chan error)
+		go func() { applied <- h.applySteps(h.translate(fmt.Sprintf(file, 2)), 1000) }()
+		passTime(20 * time.Second)
+		st := h.server.Store.State()
+		old := slices.Collect(st.ReplicasOf("shop-b"))
+		if st.ActiveDeployment("shop-b") == nil || len(old) != 1 || old[0].Desired != cluster.DesiredRun {
+			t.Errorf("b does not wait for the old replica of a: %+v", old)
+		}
+		h.agent.release("gate")
+		if err := await.Receive(t, "the apply ends", applied); err != nil {
+			t.Fatal(err)
+		}
+	})
 }

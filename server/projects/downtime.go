@@ -23,28 +23,29 @@ func (p *pass) noteContestedRoom() {
 	if len(rolling) == 0 {
 		return
 	}
-	st := p.withoutThoseThatStopFirst()
+	st := withoutReplicas(p.st, slices.DeleteFunc(slices.Clone(p.services), func(s *service) bool { return !s.plan.Downtime }))
 	crowded, _ := whatif.Place(st, p.by.At)
 	if !slices.ContainsFunc(rolling, func(s *service) bool { return countReplicas(crowded, s) == countReplicas(st, s) }) {
 		return // all fit together, so the passes for each service are not needed
 	}
 	for _, s := range rolling {
-		last := p.placeExcept(st, p.withDependents(s))
+		earlier := slices.DeleteFunc(slices.Clone(rolling), func(other *service) bool {
+			return other == s || !slices.Contains(p.withDependents(other), s)
+		})
+		last := p.placeExcept(withoutReplicas(st, earlier), p.withDependents(s))
 		if scheduler.Downtime(p.before, last, s.plan.App, s.processType()) != "" {
-			p.note(s, "", "to avoid that, change one service at a time",
-				"its restart may cause downtime, because other services may take the room for its second replica")
+			p.note(s, "", "to avoid that, order the services with depends_on, or apply them one at a time with --skip",
+				"its restart may cause downtime, because there is no room to start the new replicas of all services at once")
 		}
 	}
 }
 
-// withoutThoseThatStopFirst returns the planned state without the replicas of the services that have downtime.
-func (p *pass) withoutThoseThatStopFirst() *cluster.State {
-	d := p.st.Draft(p.st.Index() + 1)
-	for _, s := range p.services {
-		for a := range p.st.ReplicasOf(s.plan.App) {
-			if s.plan.Downtime {
-				d.RemoveAllocation(a)
-			}
+// withoutReplicas returns st without the replicas of some services.
+func withoutReplicas(st *cluster.State, services []*service) *cluster.State {
+	d := st.Draft(st.Index() + 1)
+	for _, s := range services {
+		for a := range st.ReplicasOf(s.plan.App) {
+			d.RemoveAllocation(a)
 		}
 	}
 	return d.State()
