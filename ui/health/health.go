@@ -96,7 +96,7 @@ func Of(a *api.AppInfo) Summary {
 	case api.AppIsBuilding:
 		s.Sentence, s.Since = "A new release is being built.", a.Build.CreatedAt
 		if a.Build.Queued {
-			s.Sentence = "Its build starts when a build node is free."
+			s.Sentence = "Its build is waiting in the queue."
 		}
 	case api.AppHasFailedBuild:
 		s.Sentence, s.Since = BuildFailure(a), a.Build.FinishedAt

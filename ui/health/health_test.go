@@ -18,7 +18,7 @@ func TestUnwritableDatabaseShowsTheReason(t *testing.T) {
 
 func TestAQueuedBuildIsNotCalledBuilding(t *testing.T) {
 	got := Of(&api.AppInfo{Build: &cluster.Build{State: cluster.BuildRunning, Queued: true}})
-	if got.Condition != Changing || got.Note != "build queued" || !strings.Contains(got.Sentence, "when a build node is free") {
+	if got.Condition != Changing || got.Note != "build queued" || !strings.Contains(got.Sentence, "in the queue") {
 		t.Errorf("the summary is %+v", got)
 	}
 }

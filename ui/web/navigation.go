@@ -150,6 +150,8 @@ func deploymentNote(a *api.AppInfo) string {
 		return fmt.Sprintf("%s at %d%%", a.Canary.Release, a.Canary.Percent)
 	case a.Deployment != nil:
 		return "rolling out"
+	case health.Building(a) && a.Build.Queued:
+		return "queued"
 	case health.Building(a):
 		return "building"
 	case a.Build != nil:
