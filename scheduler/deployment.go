@@ -176,10 +176,13 @@ func (p *pass) await(v *appView) {
 	p.fail(v, p.late(v))
 }
 
-// lastProgress returns the time of the rolling deployment's latest progress: a replica became ready, or an image pull
-// advanced.
+// lastProgress returns the time of the rolling deployment's latest progress: a replica became ready, an image pull
+// advanced, or a wait for room ended.
 func (p *pass) lastProgress(v *appView) time.Time {
 	last := v.rolling.ProgressAt
+	for _, g := range v.groups {
+		last = cluster.Later(last, p.waitEnded(v.rolling, g))
+	}
 	for i := range v.replicas {
 		if r := &v.replicas[i]; r.running() && r.a.Release == v.rolling.Release {
 			last = cluster.Later(last, p.fetched[r.a.ID])

@@ -29,7 +29,7 @@ func Downtime(before, after *cluster.State, name cluster.AppName, t cluster.Proc
 	case g.removed || app.Quantity(t) > 1: // neither stopFirst nor makeRoom stops all slots together
 	case g.stopFirst:
 		return fmt.Sprintf("%s is set to stop before its successor starts", t)
-	case !p.world.fitsSoon(g.demand):
+	case !slices.ContainsFunc(p.world.hosts, func(h host) bool { return refused(&h, g.demand) == nil }):
 		return fmt.Sprintf("no node has room for a second replica of %s", t)
 	}
 	return ""

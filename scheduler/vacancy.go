@@ -6,9 +6,13 @@ import (
 	"paas/cluster"
 )
 
-// vacancyPatience is how long an update waits for another replica to drain, and again for it to stop. It is twice the
-// default of each.
-const vacancyPatience = time.Minute
+const (
+	// VacancyPatience is how long an update waits for another replica to drain, and again for it to stop. It is twice the
+	// default of each.
+	VacancyPatience = time.Minute
+	// maxVacancyWait limits the wait of a deployment while one replica after another stops.
+	maxVacancyWait = 2 * VacancyPatience
+)
 
 // vacancy is the capacity that the stopping replicas of a host will free.
 type vacancy struct {
@@ -16,14 +20,9 @@ type vacancy struct {
 	until time.Time // when the first of them is overdue; zero if there is none
 }
 
-// admits reports whether d fits on h once v is free.
-func (v vacancy) admits(h host, d demand) bool {
-	h.reserved = h.reserved.Sub(v.freed)
-	return refused(&h, d) == nil
-}
-
 // awaitsVacancy reports whether the only replica of n's type keeps serving for now, because its successor will fit next to
-// it once other replicas have ended. The wait leaves a deployment at least half of its deadline.
+// it once other replicas have ended. A deployment stops waiting well before its deadline, which then starts again; see
+// waitEnded.
 func (p *pass) awaitsVacancy(n *need) bool {
 	if n.group.wanted != 1 || !n.cover.healthy() {
 		return false
@@ -34,17 +33,16 @@ func (p *pass) awaitsVacancy(n *need) bool {
 		if err != nil {
 			return false
 		}
-		if limit = d.ProgressAt.Add(rolloutPatience(target) / 2); !limit.After(p.now) {
+		if limit = p.patience(d.ProgressAt, min(maxVacancyWait, rolloutPatience(target)/2)); !limit.After(p.now) {
 			return false
 		}
 	}
 	if p.vacancies == nil {
-		p.vacancies = p.world.vacancies(func(a *cluster.Allocation, _ cluster.Process) bool {
-			return a.DesiredAt.Add(vacancyPatience).After(p.now)
-		})
+		p.vacancies = p.findVacancies()
 	}
 	for i, v := range p.vacancies {
-		if !v.until.IsZero() && v.admits(p.world.hosts[i], n.group.demand) {
+		after := p.world.hosts[i]
+		if after.reserved = after.reserved.Sub(v.freed); !v.until.IsZero() && refused(&after, n.group.demand) == nil {
 			p.wake(firstDeadline(limit, v.until))
 			return true
 		}
@@ -52,33 +50,37 @@ func (p *pass) awaitsVacancy(n *need) bool {
 	return false
 }
 
-// fitsSoon reports whether d fits on a host now, or before awaitsVacancy gives up. It does not count on draining
-// replicas, because their requests may take longer.
-func (w *world) fitsSoon(d demand) bool {
-	stopsSoon := func(a *cluster.Allocation, proc cluster.Process) bool {
-		return a.Desired == cluster.DesiredStop && proc.StopGrace < vacancyPatience
+// waitEnded returns when a rolling deployment began to replace the only replica of g, or else its last recorded progress.
+// The state does not tell whether the time before was spent in awaitsVacancy, so it assumes that for maxVacancyWait.
+func (p *pass) waitEnded(d *cluster.Deployment, g *group) time.Time {
+	if g.wanted != 1 {
+		return d.ProgressAt
 	}
-	for i, v := range w.vacancies(stopsSoon) {
-		if v.admits(w.hosts[i], d) {
-			return true
+	var began time.Time
+	for _, r := range g.replicas {
+		if r.a.Release == d.Release {
+			began = firstDeadline(began, r.a.CreatedAt)
+		} else if r.a.Release == d.From && r.a.Desired != cluster.DesiredRun && r.a.DesiredAt.After(d.ProgressAt) {
+			began = firstDeadline(began, r.a.DesiredAt)
 		}
 	}
-	return false
+	return cluster.Later(d.ProgressAt, cluster.Earlier(began, p.patience(d.ProgressAt, maxVacancyWait)))
 }
 
-// vacancies returns the vacancy of each host from the stopping replicas that counts selects, by index in w.hosts.
-func (w *world) vacancies(counts func(*cluster.Allocation, cluster.Process) bool) []vacancy {
-	all := make([]vacancy, len(w.hosts))
-	for a := range w.state.Allocations() {
+// findVacancies returns the vacancy of each host, by its index.
+func (p *pass) findVacancies() []vacancy {
+	all := make([]vacancy, len(p.world.hosts))
+	for a := range p.state.Allocations() {
 		if a.Desired == cluster.DesiredRun || !a.Live() {
 			continue
 		}
-		i, known := w.byID[a.Node]
-		r, err := w.state.Release(a.App, a.Release)
-		if known && err == nil && counts(a, r.Processes[a.Type]) && !w.hasHeir(a) {
-			v := &all[i]
-			v.freed = v.freed.Add(w.demandOf(r, a.Type).Reservation)
-			v.until = firstDeadline(v.until, a.DesiredAt.Add(vacancyPatience))
+		until := p.patience(a.DesiredAt, VacancyPatience)
+		if !until.After(p.now) || a.DesiredAt.After(p.now.Add(time.Second)) { // it is overdue, or the clock was set back
+			continue
+		}
+		i, known := p.world.byID[a.Node]
+		if r, err := p.state.Release(a.App, a.Release); known && err == nil && !p.world.hasHeir(a) {
+			all[i] = vacancy{all[i].freed.Add(p.world.demandOf(r, a.Type).Reservation), firstDeadline(all[i].until, until)}
 		}
 	}
 	return all

@@ -32,15 +32,15 @@ func TestAnUpdateWaitsForTheRoomOfAStoppingReplica(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := duringAnUpdate(t, 3)
-			before := s.state
 			update(s)
-			if why := Downtime(before, s.state, "blog", "web"); why != "" {
-				t.Errorf("downtime is predicted, because %s", why)
-			}
 			if p := s.decide(); len(p.Drain)+len(p.Stop)+len(p.Unplaced) > 0 {
 				t.Fatalf("the plan does not wait: %+v", p)
 			}
-			s.checkDowntime(before)
+			for range 100 {
+				if s.tick(time.Second); s.serves("blog") == 0 {
+					t.Fatalf("blog is down\n%s", s.dump())
+				}
+			}
 			if a := s.find("blog", "web.1"); a.Attempt != 2 || a.Observed.State != cluster.AllocationHealthy {
 				t.Errorf("the update has not finished\n%s", s.dump())
 			}
@@ -50,7 +50,7 @@ func TestAnUpdateWaitsForTheRoomOfAStoppingReplica(t *testing.T) {
 
 func TestAnUpdateStopsWaitingForRoom(t *testing.T) {
 	for name, c := range map[string]struct{ deadline, want time.Duration }{
-		"the other replica is overdue":    {time.Hour, vacancyPatience},
+		"the other replica is overdue":    {time.Hour, VacancyPatience},
 		"half of the deadline has passed": {20 * time.Second, 10 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -74,12 +74,48 @@ func TestAnUpdateStopsWaitingForRoom(t *testing.T) {
 
 func TestAnUpdateDoesNotWaitForRoomThatASuccessorGets(t *testing.T) {
 	s := duringAnUpdate(t, 2)
-	before := s.state
 	s.deploy("blog", fine, "web")
-	if Downtime(before, s.state, "blog", "web") == "" {
-		t.Error("no downtime is predicted")
-	}
 	if p := s.decide(); len(p.Drain) != 1 {
 		t.Errorf("no room is made: %+v", p)
+	}
+}
+
+func TestTheWaitForRoomDoesNotCountTowardsTheDeadline(t *testing.T) {
+	for name, endWait := range map[string]func(*sim){
+		"the room is free":        func(s *sim) { s.now = s.now.Add(29 * time.Second); s.agents(); s.agents() },
+		"the old one stops first": func(s *sim) { s.now = s.last.Next },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := duringAnUpdate(t, 3)
+			id := s.deployRelease("blog", fine, cluster.Release{Rollout: cluster.Rollout{Deadline: time.Minute},
+				Processes: map[cluster.ProcessType]cluster.Process{"web": process(100)}})
+			s.decide()
+			endWait(s)
+			if p := s.decide(); len(p.Place)+len(p.Drain) != 1 {
+				t.Fatalf("the wait has not ended: %+v", p)
+			}
+			s.now = s.now.Add(59 * time.Second)
+			s.decide()
+			if s.settle(); s.deployment(id).State != cluster.DeploymentSucceeded {
+				t.Errorf("the rollout has ended with %+v", s.deployment(id).Failure)
+			}
+		})
+	}
+}
+
+func TestTheWaitForRoomFollowsTheLeadersClock(t *testing.T) {
+	for name, c := range map[string]struct {
+		jump   time.Duration
+		drains int
+	}{"after a time without a leader": {time.Hour, 0}, "after the clock was set back": {-time.Hour, 1}} {
+		t.Run(name, func(t *testing.T) {
+			s := duringAnUpdate(t, 3)
+			s.now = s.now.Add(c.jump)
+			s.lead()
+			s.restart("blog", "web")
+			if p := s.decide(); len(p.Drain) != c.drains {
+				t.Errorf("want %d drains: %+v", c.drains, p)
+			}
+		})
 	}
 }
