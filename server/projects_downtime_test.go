@@ -63,6 +63,18 @@ func TestAPlanWarnsOfRestartsThatCompeteForRoom(t *testing.T) {
 	}
 }
 
+func TestAPlanDoesNotCountOnTheRoomOfAReplicaThatStopsSlowly(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		const file = `services: {a: {image: "a:%[1]d", stop_grace_period: 3m}, b: {image: "b:%[1]d", depends_on: [a]},
+  rest: {image: "rest:1", scale: 5}}`
+		h.apply(fmt.Sprintf(file, 1))
+		if plan, text := h.plan(h.translate(fmt.Sprintf(file, 2))); mayBeDown(plan, "a") || !mayBeDown(plan, "b") {
+			t.Errorf("want a warning about b alone: %s", text)
+		}
+	})
+}
+
 func TestOrderedRestartsShareTheRoomForOneReplica(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)

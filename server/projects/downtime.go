@@ -23,16 +23,13 @@ func (p *pass) noteContestedRoom() {
 	if len(rolling) == 0 {
 		return
 	}
-	st := withoutReplicas(p.st, slices.DeleteFunc(slices.Clone(p.services), func(s *service) bool { return !s.plan.Downtime }))
+	st := p.withoutOldReplicas(p.st, slices.DeleteFunc(slices.Clone(p.services), func(s *service) bool { return !s.plan.Downtime }))
 	crowded, _ := whatif.Place(st, p.by.At)
 	if !slices.ContainsFunc(rolling, func(s *service) bool { return countReplicas(crowded, s) == countReplicas(st, s) }) {
 		return // all fit together, so the passes for each service are not needed
 	}
 	for _, s := range rolling {
-		earlier := slices.DeleteFunc(slices.Clone(rolling), func(other *service) bool {
-			return other == s || !slices.Contains(p.withDependents(other), s)
-		})
-		last := p.placeExcept(withoutReplicas(st, earlier), p.withDependents(s))
+		last := p.placeExcept(p.afterDependencies(st, s, rolling), p.withDependents(s))
 		if scheduler.Downtime(p.before, last, s.plan.App, s.processType()) != "" {
 			p.note(s, "", "to avoid that, order the services with depends_on, or apply them one at a time with --skip",
 				"its restart may cause downtime, because there is no room to start the new replicas of all services at once")
@@ -40,11 +37,27 @@ func (p *pass) noteContestedRoom() {
 	}
 }
 
-// withoutReplicas returns st without the replicas of some services.
-func withoutReplicas(st *cluster.State, services []*service) *cluster.State {
+// afterDependencies returns st after the restarts that s waits for. The scheduler also waits for their old replicas,
+// unless those may take too long to stop.
+func (p *pass) afterDependencies(st *cluster.State, s *service, rolling []*service) *cluster.State {
+	earlier := slices.DeleteFunc(slices.Clone(rolling), func(other *service) bool {
+		return other == s || !slices.Contains(p.withDependents(other), s)
+	})
+	if len(earlier) == 0 {
+		return st
+	}
+	st = p.placeExcept(st, slices.DeleteFunc(slices.Clone(p.services), func(other *service) bool { return slices.Contains(earlier, other) }))
+	return p.withoutOldReplicas(st, slices.DeleteFunc(earlier, func(other *service) bool {
+		app := p.before.LookupApp(other.plan.App)
+		return releaseplan.ProcessesOf(p.before, app.Name, app.Current)[other.processType()].StopGrace >= scheduler.VacancyPatience
+	}))
+}
+
+// withoutOldReplicas returns st without the replicas that some services have before the apply.
+func (p *pass) withoutOldReplicas(st *cluster.State, services []*service) *cluster.State {
 	d := st.Draft(st.Index() + 1)
 	for _, s := range services {
-		for a := range st.ReplicasOf(s.plan.App) {
+		for a := range p.st.ReplicasOf(s.plan.App) {
 			d.RemoveAllocation(a)
 		}
 	}
