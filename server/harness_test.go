@@ -124,7 +124,7 @@ func (h *host) login() {
 		nodes, err := h.client.Nodes(h.t.Context())
 		return err == nil && len(nodes) == 1 && nodes[0].State == cluster.NodeUp
 	})
-	h.session()
+	h.awaitConnected()
 }
 
 // newOpenHost is newHostWith before there is any token.
@@ -233,6 +233,14 @@ func (h *host) restart() {
 	h.stop()
 	h.listen = heldport.Address(h.t)
 	h.start()
+	h.awaitConnected()
+}
+
+// awaitConnected waits until the server can call its agent. The state may list the node as up before that.
+func (h *host) awaitConnected() {
+	h.t.Helper()
+	h.session()
+	h.await("the node is connected", func() bool { return errorOf(h.server.front.sessions.Node(h.server.Self)) == nil })
 }
 
 // as returns a client with another token.
