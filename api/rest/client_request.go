@@ -145,7 +145,7 @@ func (c *Client) openOnce(ctx context.Context, q Request) (*http.Response, error
 	clock := &responseTimer{timer: time.AfterFunc(wait, func() { cancel(errNoResponse) })}
 	if q.Upload != nil {
 		clock.timer.Stop() // it starts when the upload is out
-		req.Body = io.NopCloser(&atEOF{r: q.Upload, then: func() { clock.start(wait) }})
+		req.Body = newUploadBody(q.Upload, func() { clock.start(wait) })
 	}
 	res, err := c.http.Do(req.WithContext(ctx))
 	clock.stop()
@@ -204,20 +204,6 @@ func (b *cancelBody) Close() error {
 		b.cancel() // otherwise HTTP/2 waits for the next bytes of the upload
 	}
 	return b.ReadCloser.Close()
-}
-
-// atEOF calls then when r ends.
-type atEOF struct {
-	r    io.Reader
-	then func()
-}
-
-func (a *atEOF) Read(p []byte) (int, error) {
-	n, err := a.r.Read(p)
-	if err != nil {
-		a.then()
-	}
-	return n, err
 }
 
 // build makes the HTTP request.
