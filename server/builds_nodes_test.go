@@ -74,17 +74,26 @@ func (b buildBed) stepDown() {
 	}
 }
 
-// onlyBuild waits until the app's single build is settled, and its source is deleted.
+// onlyBuild is like settledBuild, but also waits until the build's source is deleted.
 func (b buildBed) onlyBuild() *cluster.Build {
 	b.t.Helper()
-	var all []*cluster.Build
-	b.await("the build is settled", func() bool {
-		at, _ := b.leader()
-		all = slices.Collect(b.group[at].server.Store.State().Builds("blog"))
-		return all[0].Settled() && !slices.ContainsFunc(b.group, func(h *host) bool {
+	b.settledBuild()
+	b.await("the source is deleted", func() bool {
+		return !slices.ContainsFunc(b.group, func(h *host) bool {
 			files, _ := os.ReadDir(h.server.layout.sources())
 			return h.stop != nil && len(files) > 0
 		})
+	})
+	return b.settledBuild()
+}
+
+// settledBuild waits until the app's single build is settled.
+func (b buildBed) settledBuild() *cluster.Build {
+	b.t.Helper()
+	var all []*cluster.Build
+	b.await("the build is settled", func() bool {
+		all = slices.Collect(b.state().Builds("blog"))
+		return all[0].Settled()
 	})
 	if len(all) != 1 {
 		b.t.Fatalf("the app has %d builds", len(all))

@@ -130,7 +130,8 @@ func TestTheBuildOfAKilledClientIsCancelled(t *testing.T) {
 		<-ctx.Done()
 		passTime(time.Second)
 		b.stepDown()
-		if build := b.onlyBuild(); build.State != cluster.BuildCancelled || build.Resumes != 0 {
+		// A follower may not have seen so short a build, and then keeps its source until a sweep.
+		if build := b.settledBuild(); build.State != cluster.BuildCancelled || build.Resumes != 0 {
 			t.Errorf("the build is %+v", build)
 		}
 	})
