@@ -27,6 +27,7 @@ func TestManualHasTheCodesNumbers(t *testing.T) {
 			fmt.Sprintf("Volumes | %d", cluster.MaxVolumes),
 			fmt.Sprintf("Log drains | %d", cluster.MaxDrains),
 			fmt.Sprintf("environment variable | %d KiB", cluster.MaxConfigValueBytes>>10),
+			fmt.Sprintf("all variables insert | %d MiB", cluster.MaxExpansionBytes>>20),
 		},
 		"cluster.md": {
 			fmt.Sprintf("After %g s without a heartbeat", mesh.NodeLease.Seconds()),

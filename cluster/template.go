@@ -62,34 +62,65 @@ func ValidateReferences(config map[string]Secret, where string) error {
 	return nil
 }
 
+// MaxExpansionBytes bounds the text that the references of all variables of an app or a project insert together. With
+// the default stack size, Linux starts no program whose environment is larger (ARG_MAX).
+const MaxExpansionBytes = 2 << 20
+
 // ExpandTemplates replaces the templates among values with their results. config tells which they are. A reference stays
-// as it is if its variable is unset, or if the result would exceed MaxConfigValueBytes; their keys are returned, sorted.
-func ExpandTemplates(values map[string]Redacted, config map[string]Secret) (incomplete []string) {
-	seen := map[string]bool{}
-	var expand func(key string)
-	expand = func(key string) {
-		if len(config[key].Refers) == 0 || seen[key] {
-			return
-		}
-		seen[key] = true
-		size := len(values[key])
-		values[key] = Redacted(templateRE().ReplaceAllStringFunc(values[key].Reveal(), func(ref string) string {
-			if ref == "$$" {
-				return "$"
-			}
-			name := strings.Trim(ref, "${}")
-			expand(name)
-			value, set := values[name]
-			if !set || size+len(value)-len(ref) > MaxConfigValueBytes {
-				incomplete = append(incomplete, key)
-				return ref
-			}
-			size += len(value) - len(ref)
-			return value.Reveal()
-		}))
-	}
+// as it is if its variable is unset, or if it would exceed MaxConfigValueBytes or MaxExpansionBytes. The error names the
+// first limit that was exceeded; values is usable all the same.
+func ExpandTemplates(values map[string]Redacted, config map[string]Secret) error {
+	x := expansion{values: values, config: config, seen: map[string]bool{}}
 	for _, key := range slices.Sorted(maps.Keys(config)) {
-		expand(key)
+		x.expand(key)
 	}
-	return slices.Compact(slices.Sorted(slices.Values(incomplete)))
+	return x.err
+}
+
+// expansion is one run of ExpandTemplates.
+type expansion struct {
+	values        map[string]Redacted
+	config        map[string]Secret
+	seen          map[string]bool
+	insertedBytes int
+	err           error
+}
+
+func (x *expansion) expand(key string) {
+	if len(x.config[key].Refers) == 0 || x.seen[key] {
+		return
+	}
+	x.seen[key] = true
+	for _, name := range x.config[key].Refers {
+		x.expand(name)
+	}
+	size := len(x.values[key])
+	x.values[key] = Redacted(templateRE().ReplaceAllStringFunc(x.values[key].Reveal(), func(ref string) string {
+		if ref == "$$" {
+			return "$"
+		}
+		value, set := x.values[strings.Trim(ref, "${}")]
+		if !set || !x.charge(key, len(value), size+len(value)-len(ref)) {
+			return ref
+		}
+		size += len(value) - len(ref)
+		return value.Reveal()
+	}))
+}
+
+// charge reports whether n bytes may be inserted into the value of key, which then has size bytes.
+func (x *expansion) charge(key string, n, size int) bool {
+	switch {
+	case size <= MaxConfigValueBytes && x.insertedBytes+n <= MaxExpansionBytes:
+		x.insertedBytes += n
+		return true
+	case x.err != nil:
+	case size > MaxConfigValueBytes:
+		x.err = Invalid("config_value", "value of %s is too large", key).
+			Because("with its references filled in, it exceeds %d bytes", MaxConfigValueBytes)
+	default:
+		x.err = Invalid("config_value", "the environment variables are too large").
+			Because("the references of all variables together insert more than %d MiB", MaxExpansionBytes>>20)
+	}
+	return false
 }

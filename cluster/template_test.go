@@ -40,8 +40,8 @@ func TestOnlyTemplatesAreExpanded(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", words, err)
 		}
-		if incomplete := ExpandTemplates(values, config); values["X"].Reveal() != want || incomplete != nil {
-			t.Errorf("%s: got %q, want %q; incomplete: %v", words, values["X"].Reveal(), want, incomplete)
+		if err := ExpandTemplates(values, config); values["X"].Reveal() != want || err != nil {
+			t.Errorf("%s: got %q, want %q; %v", words, values["X"].Reveal(), want, err)
 		}
 	}
 }
@@ -61,12 +61,33 @@ func TestNestedTemplatesStayWithinTheLimitOfAValue(t *testing.T) {
 		words += fmt.Sprintf(" V%d:=${V%d}${V%[2]d}", i+1, i)
 	}
 	values, config, err := templated(words)
-	if incomplete := ExpandTemplates(values, config); err != nil || len(incomplete) == 0 {
-		t.Errorf("incomplete: %v, %v", incomplete, err)
+	if tooLarge := ExpandTemplates(values, config); err != nil || tooLarge == nil {
+		t.Errorf("got %v, %v", tooLarge, err)
 	}
 	for key, value := range values {
 		if len(value) > MaxConfigValueBytes {
 			t.Errorf("%s has %d bytes", key, len(value))
+		}
+	}
+}
+
+func TestAllReferencesShareOneBudget(t *testing.T) {
+	const fitting = MaxExpansionBytes / MaxConfigValueBytes
+	for _, count := range []int{fitting, fitting + 1, 30_000} {
+		values := map[string]Redacted{"A": Redacted(strings.Repeat("x", MaxConfigValueBytes))}
+		config := map[string]Secret{"A": {}}
+		for i := range count {
+			values[fmt.Sprint("R", i)], config[fmt.Sprint("R", i)] = "${A}", Secret{Refers: []string{"A"}}
+		}
+		if err := ExpandTemplates(values, config); (err == nil) != (count == fitting) {
+			t.Errorf("%d references: %v", count, err)
+		}
+		total := 0
+		for _, value := range values {
+			total += len(value)
+		}
+		if want := MaxConfigValueBytes + MaxExpansionBytes + (count-fitting)*len("${A}"); total != want {
+			t.Errorf("%d references: the values have %d bytes, want %d", count, total, want)
 		}
 	}
 }

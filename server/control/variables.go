@@ -70,7 +70,7 @@ func (p *Plane) Reseal(from, to cluster.AppKey, config map[string]cluster.Secret
 func (p *Plane) Unseal(app cluster.AppKey, config map[string]cluster.Secret) (map[string]cluster.Redacted, error) {
 	plain, err := p.UnsealStored(app, config)
 	if err == nil {
-		cluster.ExpandTemplates(plain, config)
+		_ = cluster.ExpandTemplates(plain, config) // variables that are already stored must stay readable
 	}
 	return plain, err
 }
@@ -115,18 +115,17 @@ func (p *Plane) FallBackToShared(
 	return all, rest, err
 }
 
-// CheckExpansion returns an error if a template would become too large after set is added to config. The commands check
+// CheckExpansion returns an error if the templates would become too large after set is added to config. The commands check
 // the rest, which needs no values.
 func (p *Plane) CheckExpansion(key cluster.AppKey, config, set map[string]cluster.Secret) error {
+	if len(set) == 0 {
+		return nil // unsetting is the way back below a limit
+	}
 	config = cluster.CloneConfig(config)
 	maps.Copy(config, set)
 	values, err := p.UnsealStored(key, config)
 	if err != nil {
 		return err
 	}
-	if long := cluster.ExpandTemplates(values, config); long != nil && cluster.ValidateReferences(config, "") == nil {
-		return cluster.Invalid("config_value", "value of %s is too large", long[0]).
-			Because("with its references filled in, it exceeds %d bytes", cluster.MaxConfigValueBytes)
-	}
-	return nil
+	return cluster.ExpandTemplates(values, config)
 }
