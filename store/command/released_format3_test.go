@@ -17,7 +17,7 @@ var (
 	format3Commands string
 )
 
-// addedSinceFormat3 tells for each newer field why a server below level 5 never meets it.
+// addedSinceFormat3 tells for each field of level 5 why a server below level 5 never meets it.
 var addedSinceFormat3 = map[string]string{
 	"cluster.Build.builders":       "only PlaceBuild sets it, which needs level 5",
 	"cluster.Build.resumes":        "only ResumeBuild sets it, which needs level 5",
@@ -119,22 +119,36 @@ var addedSinceFormat3 = map[string]string{
 }
 
 func TestReleasedCommandsOfFormat3KeepTheirNumbersAndLevels(t *testing.T) {
-	lines := slices.Collect(strings.Lines(format3Commands))
+	checkReleasedNumbers(t, format3Commands, 4)
+}
+
+// checkReleasedNumbers checks that list has exactly the commands up to a feature level, with today's numbers.
+func checkReleasedNumbers(t *testing.T, list string, level int) {
+	lines := slices.Collect(strings.Lines(list))
 	for i := typeUnknown + 1; i < typesEnd; i++ {
 		released := int(i) <= len(lines)
 		if released && fmt.Sprintf("%d %T\n", i, newCommand(i)) != lines[i-1] {
 			t.Errorf("command %d is %T, was: %s", i, newCommand(i), lines[i-1])
 		}
-		if released != (levelOf(i) <= 4) {
-			t.Errorf("%T has level %d, but level 4 is exactly what 1f2dbb25 knows", newCommand(i), levelOf(i))
+		if released != (levelOf(i) <= level) {
+			t.Errorf("%T has level %d, but level %d is released and cannot change", newCommand(i), levelOf(i), level)
 		}
 	}
 }
 
 // TestReleasedFieldsOfFormat3AreRead is TestReleasedFieldsAreRead for servers at feature level 4.
 func TestReleasedFieldsOfFormat3AreRead(t *testing.T) {
+	checkReleasedFields(t, format3Fields, reasonSinceFormat3)
+}
+
+func reasonSinceFormat3(field string) string {
+	return addedSinceFormat3[field] + addedSinceFormat4[field]
+}
+
+// checkReleasedFields checks that the released fields are unchanged, and that each newer one has a reason.
+func checkReleasedFields(t *testing.T, released string, reason func(field string) string) {
 	stored := storedFields()
-	for line := range strings.Lines(format3Fields) {
+	for line := range strings.Lines(released) {
 		name, list, _ := strings.Cut(strings.TrimSpace(line), ": ")
 		old, _ := fieldKinds(list)
 		now, optional := fieldKinds(stored[name])
@@ -148,9 +162,9 @@ func TestReleasedFieldsOfFormat3AreRead(t *testing.T) {
 			case old[key] != "", key == "":
 			case !optional[key]:
 				t.Errorf("%s is new and always encoded: add omitempty or omitzero, or older servers stop", field)
-			case addedSinceFormat3[field] == "":
+			case reason(field) == "":
 				t.Errorf("%s is new: older servers refuse unknown fields, so gate it in level.go, "+
-					"and say in addedSinceFormat3 why servers at level 4 never meet it", field)
+					"and say in addedSinceFormat4 why servers at level 5 never meet it", field)
 			}
 		}
 	}

@@ -1,0 +1,27 @@
+package command
+
+import (
+	_ "embed"
+	"testing"
+)
+
+// These list the stored structs of commit f9b2008f, as storedFields returned them there, and the numbers of its
+// commands. They never change.
+var (
+	//go:embed testdata/format4.fields
+	format4Fields string
+	//go:embed testdata/format4.commands
+	format4Commands string
+)
+
+// addedSinceFormat4 tells for each newer field why a server below level 6 never meets it.
+var addedSinceFormat4 = map[string]string{}
+
+func TestReleasedCommandsOfFormat4KeepTheirNumbersAndLevels(t *testing.T) {
+	checkReleasedNumbers(t, format4Commands, 5)
+}
+
+// TestReleasedFieldsOfFormat4AreRead is TestReleasedFieldsAreRead for servers at feature level 5.
+func TestReleasedFieldsOfFormat4AreRead(t *testing.T) {
+	checkReleasedFields(t, format4Fields, func(field string) string { return addedSinceFormat4[field] })
+}
