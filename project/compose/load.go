@@ -43,6 +43,8 @@ type Options struct {
 	ExtraFiles map[string]string
 	// Lookup reads the environment.
 	Lookup func(name string) (string, bool)
+	// SecretLookup makes each value of Lookup a secret, whatever its name, because it comes from encrypted storage.
+	SecretLookup bool
 	// AllowRead names the files and directories outside the project's directory that it may read.
 	AllowRead []string
 	// Home is the user's home directory. It is not readable just because it is the current directory.

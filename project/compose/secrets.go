@@ -108,15 +108,27 @@ func (l *loader) trace(name, marked string) string {
 	parts := l.tracer.spans(marked, origin{})
 	o := origin{name: nonWordRE().ReplaceAllString(name, "_"), value: joinSpans(parts)}
 	value := l.emptied(o.value)
-	if o.credential = l.isCredential(name, value); !o.credential && !mayBeSecret(name, value) {
+	if o.credential = l.isCredential(name, value); !o.credential && !mayBeSecret(name, value) && !l.isStored(name) {
 		return l.expand(marked)
 	}
 	o.credential = o.credential || slices.ContainsFunc(parts, func(s span) bool { return s.credential })
 	return l.expand(l.tracer.mark(o))
 }
 
+// isStored reports whether the value of a variable comes from encrypted storage.
+func (l *loader) isStored(name string) bool {
+	if !l.SecretLookup {
+		return false
+	}
+	_, stored := l.Lookup(name)
+	return stored
+}
+
+// minSecretBytes is the length from which a secret is searched for in other text.
+const minSecretBytes = 4
+
 func mayBeSecret(name, value string) bool {
-	return secretRE().MatchString(name) && len(value) >= 4 && cluster.References(value) == nil
+	return secretRE().MatchString(name) && len(value) >= minSecretBytes && cluster.References(value) == nil
 }
 
 // isCredential reports whether a variable is certainly secret. A switch or the path of a file is not, whatever its name.

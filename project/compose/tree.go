@@ -23,7 +23,7 @@ func LoadTree(ctx context.Context, o Options) (*Result, error) {
 		}
 	}
 	dir := realPath(o.Dir)
-	r, err := Load(ctx, Options{Dir: dir, Files: o.Files, Name: o.Name, Lookup: o.Lookup, AllowUnset: o.AllowUnset,
+	r, err := Load(ctx, Options{Dir: dir, Files: o.Files, Name: o.Name, Lookup: o.Lookup, SecretLookup: o.SecretLookup, AllowUnset: o.AllowUnset,
 		Deployed: o.Deployed, confined: true})
 	hide := strings.NewReplacer(dir+string(filepath.Separator), "", dir, ".").Replace // errors of the system have absolute paths
 	if e, ours := errors.AsType[*cluster.Error](err); ours {

@@ -77,12 +77,12 @@ func (l *loader) lookupMarked(name string) (string, bool) {
 	return cluster.Reference(name), true
 }
 
-// remember records the value of a variable whose name looks secret, and returns it with its marks.
+// remember records the value of a variable that may be secret, and returns it with its marks.
 func (l *loader) remember(name, marked string) string {
 	if l.budget.err != nil {
 		return ""
 	}
-	if value := l.tracer.reveal(marked); mayBeSecret(name, value) {
+	if value := l.tracer.reveal(marked); mayBeSecret(name, value) || l.isStored(name) && len(value) >= minSecretBytes {
 		l.secrets[name] = value
 	}
 	return l.trace(name, marked)

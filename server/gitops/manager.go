@@ -83,7 +83,7 @@ func (c *checkout) read(ctx context.Context, name cluster.ProjectName, files []s
 	if err != nil {
 		return err
 	}
-	o := compose.Options{Dir: c.dir, Name: string(name), Files: files, AllowUnset: p.Review != nil,
+	o := compose.Options{Dir: c.dir, Name: string(name), Files: files, AllowUnset: p.Review != nil, SecretLookup: true,
 		Lookup: func(key string) (string, bool) {
 			if cluster.ValidateConfigKey(key) == nil {
 				c.uses[key] = true
