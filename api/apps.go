@@ -56,7 +56,8 @@ type AppInfo struct {
 	Release    *cluster.Release    `json:"release,omitempty"`    // the current one
 	// WriteError says why the primary of a service does not commit writes. It does not count as healthy then.
 	WriteError string `json:"write_error,omitempty"`
-	// Warnings name the databases whose connection limit the replicas of linked apps can exceed. Lists omit them.
+	// Warnings name the databases whose connection limit the replicas of linked apps can exceed, and those that
+	// an unlink, another link or a major upgrade has left behind. Lists omit them.
 	Warnings []string `json:"warnings,omitempty"`
 	// Outdated names the shared variables of its project that the app does not have in their current form.
 	Outdated []string `json:"outdated_variables,omitempty"`

@@ -34,6 +34,8 @@ type ConfigKey struct {
 	Project cluster.ProjectName `json:"project,omitempty"`
 	// Refers names the variables that the value is made from.
 	Refers []string `json:"refers,omitempty"`
+	// Links names the parts of linked databases that the value is made from, such as db.host.
+	Links []string `json:"links,omitempty"`
 	// Fingerprint changes with the value, and does not reveal it. Only the list of a project's variables has it.
 	Fingerprint string `json:"fingerprint,omitempty"`
 }
@@ -48,8 +50,9 @@ type ConfigValue struct {
 type ChangeConfig struct {
 	Set   map[string]cluster.Redacted `json:"set,omitempty"`
 	Unset []string                    `json:"unset,omitempty"`
-	// Templates marks the values of Set in which ${NAME} stands for another variable, and $$ for a dollar sign.
-	Templates []string `json:"templates,omitempty" doc:"The keys of set whose values refer to other variables as ${NAME}"`
+	// Templates marks the values of Set in which ${NAME} stands for another variable, ${DATABASE.PART} for a part of a
+	// linked database, and $$ for a dollar sign.
+	Templates []string `json:"templates,omitempty" doc:"The keys of set whose values refer to other variables as ${NAME}, or to linked databases as ${db.host}"`
 }
 
 type configKeyInput struct {

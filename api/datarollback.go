@@ -22,6 +22,8 @@ type DataRollback struct {
 	Before    cluster.ReleaseVersion `json:"before,omitempty" minimum:"0" doc:"Return to the data from before this release; by default, the first later one that could change it"`
 	Databases []cluster.AppName      `json:"databases,omitempty" maxItems:"20" doc:"Roll back exactly these linked databases"`
 	IfPlan    string                 `json:"if_plan,omitempty" doc:"The ID of the preview's plan; a task requires it as the confirmation"`
+
+	KeepConfig bool `json:"keep_config,omitempty" doc:"Keep the current environment variables"`
 }
 
 // DataPlan is the part of a preview that concerns the databases of a DataRollback.
@@ -88,6 +90,9 @@ func (r DataRollback) Command(app cluster.AppName) string {
 	words := []string{"paas rollback", r.To.String(), "--with-data"}
 	if r.Before > r.To+1 {
 		words = append(words, "--before", r.Before.String())
+	}
+	if r.KeepConfig {
+		words = append(words, "--keep-config")
 	}
 	for _, db := range r.Databases {
 		words = append(words, "--database", string(db))

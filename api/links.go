@@ -18,7 +18,7 @@ type LinkService interface {
 
 // CreateLink names the app or service to link to. An empty Variable defaults to the link's current variable, then to
 // the variable of the service's kind, then to NAME_URL. Replace overwrites the variable if the app uses it for
-// something else.
+// something else. If that is a link to a database of the same kind, all variables that refer to it move too.
 type CreateLink struct {
 	To       cluster.AppName `json:"to"`
 	Variable string          `json:"variable,omitempty"`

@@ -25,6 +25,8 @@ type PreviewRequest struct {
 	Job      *JobChange    `json:"job,omitempty"`
 
 	DataRollback *DataRollback `json:"data_rollback,omitempty"`
+
+	Unlink cluster.AppName `json:"unlink,omitempty" doc:"The app or database whose link is removed"`
 }
 
 // Preview is what a change does to an app.

@@ -35,6 +35,8 @@ type Rollback struct {
 	// MoveData confirms Preview.Moves.
 	MoveData bool `json:"move_data,omitempty" doc:"Confirm that the app moves to another database or volume"`
 
+	KeepConfig bool `json:"keep_config,omitempty" doc:"Keep the current environment variables"`
+
 	// The other fields require Again. Port and MemoryBytes change the process type that failed, or web if Port is set and
 	// that type has none.
 	Port        int           `json:"port,omitempty" minimum:"0" maximum:"65535"`

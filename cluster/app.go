@@ -57,6 +57,8 @@ type App struct {
 	// Pair is nil unless the service has a standby, and Upgrade unless it takes part in a major upgrade.
 	Pair    *Pair    `json:"pair,omitempty"`
 	Upgrade *Upgrade `json:"upgrade,omitempty"`
+	// Successor is the service that had the apps when a major upgrade with this one ended. It needs LevelOrigins.
+	Successor AppID `json:"-" cbor:"successor,omitempty"`
 	// Links lead to the apps and services that its containers may connect to.
 	Links []Link `json:"links,omitempty"`
 	// NextLink is the first number that a new link tries. Numbers go round, because a replica may

@@ -23,6 +23,8 @@ type Link struct {
 	Databases []string `json:"databases,omitempty"`
 	// Pool is set if the link's URLs lead to the connection pool of a service. It needs LevelPools.
 	Pool bool `json:"pool,omitempty"`
+	// Retired is set if the link has outlived an unlink or its replacement by another link. It needs LevelOrigins.
+	Retired bool `json:"-" cbor:"retired,omitempty"`
 }
 
 // LevelPools is the feature level that introduced Link.Pool, and the extension that runs the pool.

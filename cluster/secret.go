@@ -23,6 +23,8 @@ type Secret struct {
 	Shared uint64 `cbor:",omitempty"`
 	// Refers is nil unless the value is a template; see TemplateReferences.
 	Refers []string `cbor:",omitempty"`
+	// Links are the value's references to linked databases, in order. It needs LevelOrigins.
+	Links []LinkReference `cbor:",omitempty"`
 }
 
 // String never shows the value.

@@ -124,3 +124,15 @@ func (x *expansion) charge(key string, n, size int) bool {
 	}
 	return false
 }
+
+// SplitTemplate returns the names that a template refers to, in order, and the texts around them, which are one more.
+// The texts keep their escapes.
+func SplitTemplate(template Redacted) (texts []Redacted, names []string) {
+	text, end := template.Reveal(), 0
+	for _, m := range templateRE().FindAllStringSubmatchIndex(text, -1) {
+		if m[2] >= 0 {
+			texts, names, end = append(texts, template[end:m[0]]), append(names, text[m[2]:m[3]]), m[1]
+		}
+	}
+	return append(texts, template[end:]), names
+}

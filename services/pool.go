@@ -11,7 +11,8 @@ import (
 const (
 	// PoolExtension is the extension that runs PgBouncer in transaction mode, in the containers of a Postgres service.
 	PoolExtension = cluster.PoolExtension
-	poolPort      = 6432
+	// PoolPort is the port on which the pool listens.
+	PoolPort = 6432
 )
 
 // OffersPool reports whether links to this kind can go through a connection pool.
@@ -28,12 +29,12 @@ func HasPool(st *cluster.State, db *cluster.App) bool {
 
 // PooledURL returns a URL of the service at host with the port of its pool. Other URLs stay as they are.
 func (r *Recipe) PooledURL(url cluster.Redacted, host cluster.Hostname) cluster.Redacted {
-	return withPort(url, host, r.Port, poolPort)
+	return withPort(url, host, r.Port, PoolPort)
 }
 
 // DirectURL is the inverse of PooledURL.
 func (r *Recipe) DirectURL(url cluster.Redacted, host cluster.Hostname) cluster.Redacted {
-	return withPort(url, host, poolPort, r.Port)
+	return withPort(url, host, PoolPort, r.Port)
 }
 
 func withPort(url cluster.Redacted, host cluster.Hostname, from, to int) cluster.Redacted {

@@ -10,6 +10,7 @@ import (
 	"paas/server/buildpool"
 	"paas/server/control"
 	"paas/server/databases"
+	"paas/server/datarefs"
 	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/server/githost"
@@ -93,7 +94,25 @@ func (s *appService) App(ctx context.Context, name cluster.AppName) (*api.AppInf
 		info.Last = s.crashLogs.ExplainDeployment(ctx, info.Last)
 	}
 	info.Warnings = services.ConnectionWarnings(st, name)
+	if err := s.describeLinks(st, app, info); err != nil { // the status of an app must not depend on its variables
+		s.Log.Warn("links not described", "app", string(name), "err", err)
+	}
 	return info, nil
+}
+
+// describeLinks gives info the variables that lead to each link, and the warnings about those that were left behind.
+func (s *appService) describeLinks(st *cluster.State, app *cluster.App, info *api.AppInfo) error {
+	refs, err := datarefs.NewResolver(s.Plane, st, app)
+	if err != nil {
+		return err
+	}
+	links, err := refs.Links()
+	if err != nil {
+		return err
+	}
+	warnings, err := refs.Warnings()
+	info.Links, info.Warnings = links, append(info.Warnings, warnings...)
+	return err
 }
 
 func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppName) error {

@@ -11,6 +11,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/datarefs"
 	"paas/server/deploy"
 	"paas/server/releaseplan"
 	"paas/store/command"
@@ -28,9 +29,17 @@ func (s *configService) Config(ctx context.Context, name cluster.AppName) (*api.
 	if err != nil {
 		return nil, err
 	}
+	refs, err := datarefs.NewResolver(s.Plane, st, app)
+	if err != nil {
+		return nil, err
+	}
+	values, err := refs.Read(app.Config)
+	if err != nil {
+		return nil, err
+	}
 	list := &api.ConfigList{App: name, Keys: []api.ConfigKey{}}
 	for _, key := range slices.Sorted(maps.Keys(app.Config)) {
-		k := api.ConfigKey{Key: key, Since: carriedSince(st, app, key), Refers: app.Config[key].Refers}
+		k := api.ConfigKey{Key: key, Since: carriedSince(st, app, key), Refers: app.Config[key].Refers, Links: refs.Names(values[key])}
 		if app.Config[key].Shared != 0 && app.Project != nil {
 			k.Project = app.Project.Name
 		}
@@ -123,30 +132,25 @@ type Decider struct{ *control.Plane }
 // DecideConfig returns the decision for a change of variables.
 func (s Decider) DecideConfig(ctx context.Context, in api.ChangeConfig) deploy.Decision {
 	return func(st *cluster.State, app *cluster.App) (command.Command, error) {
-		cmd, err := s.changes(st, app, in)
+		cmd, err := s.changes(s.By(ctx), st, app, in)
 		if err = cmp.Or(releaseplan.CheckChange(in), err); err != nil || len(cmd.Set)+len(cmd.Unset) == 0 {
 			return nil, err
 		}
-		cmd.By = s.By(ctx)
 		return *cmd, nil
 	}
 }
 
 // changes returns the part of a request that has an effect. Setting a shared variable makes it the app's own, and unsetting
 // that brings the shared one back.
-func (s Decider) changes(st *cluster.State, app *cluster.App, in api.ChangeConfig) (*command.ChangeConfig, error) {
-	have, err := s.UnsealStored(app.Key(), app.Config)
+func (s Decider) changes(by command.By, st *cluster.State, app *cluster.App, in api.ChangeConfig) (*command.ChangeConfig, error) {
+	refs, err := datarefs.NewResolver(s.Plane, st, app)
 	if err != nil {
 		return nil, err
 	}
-	set, err := s.SealChange(app.Key(), in)
+	set, err := refs.SealChange(by, in)
 	if err != nil {
 		return nil, err
 	}
-	maps.DeleteFunc(set, func(key string, v cluster.Secret) bool {
-		old, had := app.Config[key]
-		return had && have[key] == in.Set[key] && old.Shared == 0 && slices.Equal(old.Refers, v.Refers)
-	})
 	for _, key := range in.Unset {
 		old, had := app.Config[key]
 		if !had {
@@ -158,7 +162,7 @@ func (s Decider) changes(st *cluster.State, app *cluster.App, in api.ChangeConfi
 					key, app.Name, p.Name))
 		}
 	}
-	cmd := &command.ChangeConfig{App: app.Name}
+	cmd := &command.ChangeConfig{By: by, App: app.Name}
 	if cmd.Set, cmd.Unset, err = s.FallBackToShared(st, app, set, in.Unset); err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/datarefs"
 	"paas/services"
 )
 
@@ -21,11 +22,11 @@ type database struct {
 }
 
 // linkedDatabases returns one database for each that an app is linked to. A child is not part of the app's project,
-// so links that only the project made do not count.
-func linkedDatabases(st *cluster.State, app *cluster.App) []database {
+// so links that only the project made do not count, unless an inherited variable refers to them.
+func linkedDatabases(st *cluster.State, app *cluster.App, inherited datarefs.Values) []database {
 	var all []database
 	for _, l := range app.Links {
-		if to, err := st.App(l.To); err == nil && to.Service != nil && !app.ProjectLink(l, to) {
+		if to, err := st.App(l.To); err == nil && to.Service != nil && (!app.ProjectLink(l, to) || inherited.Uses(l.Host)) {
 			all = append(all, database{link: l, service: *to.Service, original: l.To})
 		}
 	}
@@ -35,7 +36,7 @@ func linkedDatabases(st *cluster.State, app *cluster.App) []database {
 // testDatabases returns the databases for the services of [test]. A kind stands for all linked databases of that kind,
 // or else for one with its usual variable.
 func testDatabases(st *cluster.State, app *cluster.App, names []string) ([]database, error) {
-	linked := linkedDatabases(st, app)
+	linked := linkedDatabases(st, app, nil)
 	if names == nil {
 		return linked, nil
 	}

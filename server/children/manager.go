@@ -11,6 +11,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/datarefs"
 	"paas/store/command"
 )
 
@@ -78,8 +79,8 @@ func (m *Manager) TestApp(ctx context.Context, parent *cluster.App, build cluste
 type setup struct {
 	command.ChildSetup
 	config map[string]cluster.Redacted
-	// templates lists the keys of config that refer to other variables.
-	templates []string
+	// inherited has the variables of the parent. They still refer to its databases.
+	inherited datarefs.Values
 	// copyData restores new databases from backups, and restored is set if one had a backup.
 	copyData, restored bool
 }
@@ -92,6 +93,7 @@ func (m *Manager) addDatabases(ctx context.Context, s *setup, app *cluster.App, 
 	for i, d := range wanted {
 		g.Go(func() (err error) {
 			links[i] = d.link
+			links[i].Pool, links[i].Retired = false, false
 			if links[i].To, restored[i], err = m.ensureDatabase(ctx, app, d, s.copyData); err == nil {
 				urls[i], err = m.databases.LinkVariables(ctx, links[i])
 			}
@@ -103,6 +105,7 @@ func (m *Manager) addDatabases(ctx context.Context, s *setup, app *cluster.App, 
 	}
 	for _, variables := range urls {
 		maps.Copy(s.config, variables)
+		maps.DeleteFunc(s.inherited, func(key string, _ datarefs.Value) bool { return variables[key] != "" })
 	}
 	s.Links, s.restored = append(s.Links, links...), slices.Contains(restored, true)
 	return nil
@@ -110,7 +113,18 @@ func (m *Manager) addDatabases(ctx context.Context, s *setup, app *cluster.App, 
 
 // configure stores s in a child, and returns its new record.
 func (m *Manager) configure(ctx context.Context, app *cluster.App, s setup) (*cluster.App, error) {
-	sealed, err := m.SealChange(app.Key(), api.ChangeConfig{Set: s.config, Templates: s.templates})
+	linked := *app
+	linked.Links = s.Links
+	refs, err := datarefs.NewResolver(m.Plane, m.Store.State(), &linked)
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range s.Links {
+		maps.Copy(s.inherited, refs.Move(s.inherited, l.Host, l.Host))
+	}
+	values := datarefs.Literals(s.config)
+	maps.Copy(values, s.inherited)
+	sealed, err := refs.Seal(values)
 	if err != nil {
 		return nil, err
 	}

@@ -132,3 +132,33 @@ func TestReviewAppsGetWhatTheirTrustAllows(t *testing.T) {
 		})
 	}
 }
+
+func TestAnInheritedLoginIsThatOfTheReviewAppsDatabase(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, by := newShop(t), control.Platform()
+		setLogin := func(db cluster.AppName, user, password string) {
+			sealed, err := m.Sealer.Seal([]byte(password), control.LoginPurpose)
+			if err != nil {
+				t.Fatal(err)
+			}
+			controltest.Propose(t, m.Plane, command.SetLogins{By: by, App: db, Logins: []cluster.Login{{User: user, Password: sealed}}})
+		}
+		setLogin("db", "app2", "production")
+		sealed, err := m.Seal("shop", map[string]cluster.Redacted{"PGUSER": "app2", "PGPASSWORD": "production"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		review := cluster.Review{ID: "1", Head: cluster.ReviewHead{Commit: "abcdef1", Branch: "prices", Trusted: true}}
+		controltest.Propose(t, m.Plane, command.ChangeConfig{By: by, App: "shop", Set: sealed},
+			command.SetReviews{By: by, App: "shop", Settings: &cluster.ReviewSettings{Inherit: []string{"PGPASSWORD", "PGUSER"}}},
+			command.RecordReviews{By: by, App: "shop", Heads: map[cluster.ReviewID]cluster.ReviewHead{"1": review.Head}})
+		if _, err := m.ReviewApp(t.Context(), "shop", review); err != nil {
+			t.Fatal(err)
+		}
+		setLogin("shop-pr-1-db", "app", "review")
+		app, err := m.ReviewApp(t.Context(), "shop", review)
+		if got := summary(t, m, app, err); !strings.Contains(got, "PGPASSWORD=review PGUSER=app ") {
+			t.Errorf("got %s", got)
+		}
+	})
+}

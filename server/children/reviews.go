@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/datarefs"
 	"paas/store/command"
 )
 
@@ -27,14 +28,14 @@ func (m *Manager) ReviewApp(ctx context.Context, parent cluster.AppName, review 
 	if err != nil {
 		return nil, err
 	}
-	s, wanted := setup{config: m.reviewVariables(st, app, review)}, linkedDatabases(st, from)
+	s := setup{config: m.reviewVariables(st, app, review), inherited: datarefs.Values{}}
 	if app.Child.Trusted && from.Reviews != nil {
 		s.copyData = from.Reviews.CopyData
 		if err := m.inherit(ctx, &s, from, review.ID); err != nil {
 			return nil, err
 		}
 	}
-	if err := m.addDatabases(ctx, &s, app, wanted); err != nil {
+	if err := m.addDatabases(ctx, &s, app, linkedDatabases(st, from, s.inherited)); err != nil {
 		return nil, err
 	}
 	if app, err = m.configure(ctx, app, s); err != nil {
@@ -90,7 +91,11 @@ func (m *Manager) await(ctx context.Context, limit time.Duration, done func(*clu
 // inherit adds the parent's inherited variables to s, and its links to other apps. A link leads to the linked app's
 // review app for the same review if there is one, and to the linked app itself if its variable is inherited.
 func (m *Manager) inherit(ctx context.Context, s *setup, parent *cluster.App, id cluster.ReviewID) error {
-	config, err := m.UnsealStored(parent.Key(), parent.Config)
+	refs, err := datarefs.NewResolver(m.Plane, m.Store.State(), parent)
+	if err != nil {
+		return err
+	}
+	config, err := refs.Read(parent.Config)
 	if err != nil {
 		return err
 	}
@@ -112,10 +117,7 @@ func (m *Manager) inherit(ctx context.Context, s *setup, parent *cluster.App, id
 	}
 	for _, key := range inherit {
 		if value, set := config[key]; set {
-			s.config[key], s.Inherited = value, append(s.Inherited, key)
-			if parent.Config[key].Refers != nil { // filled in here, it could lead to the parent's database
-				s.templates = append(s.templates, key)
-			}
+			s.inherited[key], s.Inherited = value, append(s.Inherited, key)
 		}
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/datarefs"
 	"paas/server/deploy"
 	"paas/server/releaseplan"
 	"paas/services"
@@ -27,14 +28,14 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 		return nil, err
 	}
 	return s.Change(ctx, name, "a link", func(st *cluster.State, app *cluster.App) (command.Command, error) {
-		change, err := s.decide(ctx, in)(st, app)
+		change, databases, err := s.plan(ctx, st, app, in)
 		if err == nil && change != nil { // a link that is refused must not leave databases behind
 			_, err = releaseplan.Simulate(st, change)
 		}
 		if err != nil {
 			return nil, err
 		}
-		return change, s.addDatabases(ctx, in) // even without a change, because one may have been dropped
+		return change, s.addDatabases(ctx, in.To, databases) // even without a change, because one may have been dropped
 	})
 }
 
@@ -45,84 +46,41 @@ func (s linkService) checkRequest(ctx context.Context, name cluster.AppName, in 
 
 // DecideLink returns the decision for a link. It creates no additional database.
 func (s *Manager) DecideLink(ctx context.Context, in api.CreateLink) deploy.Decision {
-	return linkService{s.Deployer, s.scripts}.decide(ctx, in)
-}
-
-func (s linkService) decide(ctx context.Context, in api.CreateLink) deploy.Decision {
 	return func(st *cluster.State, app *cluster.App) (command.Command, error) {
-		name := app.Name
-		if err := s.checkRequest(ctx, name, in); err != nil {
-			return nil, err
-		}
-		to, err := st.App(in.To)
-		if err != nil {
-			return nil, err
-		}
-		if app.Service != nil && to.Service == nil && len(in.Databases) > 0 {
-			return nil, cluster.Conflict("link", "app %s was not linked to %s", name, in.To).
-				Because("%s is a database; only an app can be linked to a database", name).
-				WithHint(fmt.Sprintf("put the app first: paas link %s %s --databases %s", in.To, name, strings.Join(in.Databases, ",")))
-		}
-		link, _ := app.LinkTo(in.To)
-		usual, url, err := s.urlOf(st, to, link.Host)
-		if err != nil {
-			return nil, err
-		}
-		variable := cmp.Or(in.Variable, link.Variable, usual)
-		urls, err := s.databaseURLs(to, link.Host, slices.Concat(link.Databases, in.Databases))
-		if err != nil {
-			return nil, err
-		}
-		urls[variable] = url
-		pool, err := choosePool(st, app, to, variable, in)
-		if err != nil {
-			return nil, err
-		}
-		change, err := s.linkCommand(app, link, variable, urls, pool, in)
-		if change == nil {
-			return nil, err
-		}
-		change.By = s.By(ctx)
-		return *change, nil
+		change, _, err := linkService{s.Deployer, s.scripts}.plan(ctx, st, app, in)
+		return change, err
 	}
 }
 
-// linkCommand returns the command that sets the variables of urls; nil if the link has set them already.
-func (s linkService) linkCommand(
-	app *cluster.App, link cluster.Link, variable string, urls map[string]cluster.Redacted, pool poolChoice, in api.CreateLink,
-) (*command.LinkApp, error) {
-	config, err := s.Unseal(app.Key(), app.Config)
+// plan returns the command for a link, which is nil if nothing changes, and the additional databases that must exist.
+func (s linkService) plan(
+	ctx context.Context, st *cluster.State, app *cluster.App, in api.CreateLink,
+) (_ command.Command, databases []string, err error) {
+	to, missing := st.App(in.To)
+	if err := cmp.Or(s.checkRequest(ctx, app.Name, in), missing); err != nil {
+		return nil, nil, err
+	}
+	if app.Service != nil && to.Service == nil && len(in.Databases) > 0 {
+		return nil, nil, cluster.Conflict("link", "app %s was not linked to %s", app.Name, in.To).
+			Because("%s is a database; only an app can be linked to a database", app.Name).
+			WithHint(fmt.Sprintf("put the app first: paas link %s %s --databases %s", in.To, app.Name, strings.Join(in.Databases, ",")))
+	}
+	link, _ := app.LinkTo(in.To)
+	usual, url, err := s.urlOf(st, to, link.Host)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	for key, url := range urls {
-		if slices.Contains(keptVariables(app, link, in), key) && config[key] != "" {
-			url = config[key]
-			if pool.used == link.Pool {
-				urls[key] = url
-				continue
-			}
-		}
-		urls[key] = pool.route(url, link.Host)
+	c := linkChange{Plane: s.Plane, st: st, app: app, request: in, was: link, link: link}
+	c.link.Variable, c.link.Databases = cmp.Or(in.Variable, link.Variable, usual), slices.Concat(link.Databases, in.Databases)
+	if c.urls, err = s.databaseURLs(to, link.Host, c.link.Databases); err != nil {
+		return nil, nil, err
 	}
-	sealed, err := s.Seal(app.Key(), urls)
-	if err != nil {
-		return nil, err
+	if c.pool, err = choosePool(st, app, to, c.link.Variable, in); err != nil {
+		return nil, nil, err
 	}
-	c := &command.LinkApp{App: app.Name, To: in.To, Variable: variable, URL: sealed[variable], Databases: map[string]cluster.Secret{},
-		Pool: pool.used}
-	unchanged := link.Variable == variable && link.Pool == pool.used && config[variable] == urls[variable]
-	harmless := config[variable] == urls[variable] // to replace the values
-	for _, name := range slices.Concat(link.Databases, in.Databases) {
-		key := cluster.DatabaseVariable(name)
-		c.Databases[name] = sealed[key]
-		unchanged = unchanged && slices.Contains(link.Databases, name) && config[key] == urls[key]
-		harmless = harmless && (config[key] == "" || config[key] == urls[key])
-	}
-	if c.Replace = in.Replace || harmless; unchanged {
-		return nil, nil
-	}
-	return c, nil
+	c.urls[c.link.Variable], c.link.Pool = url, c.pool.used
+	change, err := c.command(s.By(ctx))
+	return change, slices.Concat(in.Databases, c.moved), err
 }
 
 // keptVariables returns the variables of an existing link that a request leaves as they are, because users edit them.
@@ -158,13 +116,13 @@ func (s linkService) databaseURLs(to *cluster.App, host cluster.Hostname, names 
 	return urls, nil
 }
 
-// addDatabases creates the additional databases that a request names.
-func (s linkService) addDatabases(ctx context.Context, in api.CreateLink) error {
-	if len(in.Databases) == 0 {
+// addDatabases creates those additional databases of a service that it lacks.
+func (s linkService) addDatabases(ctx context.Context, service cluster.AppName, databases []string) error {
+	if len(databases) == 0 {
 		return nil
 	}
 	const refusal = "the link was not changed"
-	to, err := s.Store.State().App(in.To)
+	to, err := s.Store.State().App(service)
 	if err == nil {
 		err = to.NoUpgrade(refusal)
 	}
@@ -172,10 +130,10 @@ func (s linkService) addDatabases(ctx context.Context, in api.CreateLink) error 
 		return err
 	}
 	var names []string
-	for _, name := range in.Databases {
+	for _, name := range databases {
 		names = append(names, services.LinkedDatabase(name))
 	}
-	return control.Explain(s.scripts.call(ctx, in.To, services.AddDatabases, names...), refusal, in.To)
+	return control.Explain(s.scripts.call(ctx, service, services.AddDatabases, names...), refusal, service)
 }
 
 // urlOf returns the URL of an app or a service at host, and the variable in which apps usually expect it.
@@ -187,9 +145,8 @@ func (s linkService) urlOf(st *cluster.State, to *cluster.App, host cluster.Host
 		}
 		return cluster.URLVariable(to.Name), cluster.Redacted("http://" + host), nil
 	}
-	if to.Current == 0 {
-		return "", "", cluster.Conflict("link", "cannot link to %s yet", to.Name).Because("it has not started").
-			WithHint("check its progress: paas status -a " + string(to.Name))
+	if err := datarefs.CheckStarted(to); err != nil {
+		return "", "", err
 	}
 	recipe, err := services.Find(to.Service.Kind)
 	if err != nil {
@@ -203,9 +160,29 @@ func (s linkService) Unlink(ctx context.Context, name, to cluster.AppName) (*api
 	if err := to.Validate(); err != nil {
 		return nil, err
 	}
-	return s.Change(ctx, name, "an unlink", func(*cluster.State, *cluster.App) (command.Command, error) {
-		return command.UnlinkApp{By: s.By(ctx), App: name, To: to}, nil
-	})
+	return s.Change(ctx, name, "an unlink", s.decideUnlink(ctx, to))
+}
+
+// DecideUnlink returns the decision for the removal of a link.
+func (s *Manager) DecideUnlink(ctx context.Context, to cluster.AppName) deploy.Decision {
+	return linkService{s.Deployer, s.scripts}.decideUnlink(ctx, to)
+}
+
+func (s linkService) decideUnlink(ctx context.Context, to cluster.AppName) deploy.Decision {
+	return func(st *cluster.State, app *cluster.App) (command.Command, error) {
+		change := command.UnlinkApp{By: s.By(ctx), App: app.Name, To: to}
+		refs, err := datarefs.NewResolver(s.Plane, st, app)
+		if err != nil || st.Settings().FeatureLevel < cluster.LevelOrigins {
+			return change, err
+		}
+		links, err := refs.Links()
+		for i, l := range links {
+			if l.To == to {
+				change.Keep = slices.DeleteFunc(app.VariablesOf(app.Links[i]), func(key string) bool { return slices.Contains(l.Variables(), key) })
+			}
+		}
+		return change, err
+	}
 }
 
 // LinkVariables creates the additional databases of a link to a service, and returns the link's variables.
@@ -224,5 +201,5 @@ func (s *Manager) LinkVariables(ctx context.Context, l cluster.Link) (map[string
 			return nil, err
 		}
 	}
-	return urls, links.addDatabases(ctx, api.CreateLink{To: l.To, Databases: l.Databases})
+	return urls, links.addDatabases(ctx, l.To, l.Databases)
 }

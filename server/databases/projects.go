@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"paas/api"
-	"paas/cluster"
 	"paas/store/command"
 )
 
@@ -17,12 +16,4 @@ func (s *Manager) DraftService(ctx context.Context, in api.CreateService) (comma
 		release.Processes, release.Rollout = l.recipe.Release(l.service, l.plan)
 	}
 	return create, release, err
-}
-
-// LinkURL returns the URL of an app or a database at host, and its usual variable.
-func (s *Manager) LinkURL(st *cluster.State, to *cluster.App, host cluster.Hostname) (string, cluster.Redacted, error) {
-	if to.Service == nil {
-		return cluster.URLVariable(to.Name), cluster.Redacted("http://" + host), nil
-	}
-	return linkService{s.Deployer, s.scripts}.urlOf(st, to, host)
 }

@@ -244,14 +244,14 @@ func (s *Manager) addLinkedDatabases(ctx context.Context, name cluster.AppName) 
 		return nil
 	}
 	if x := st.ArchiveOf(name, app.Service.Volume()); x != nil && x.Rehearsal == nil && st.ArchiveBefore(x) != nil && app.Upgrade == nil {
-		linked := api.CreateLink{To: name}
+		var linked []string
 		for from := range st.Apps() {
 			l, _ := from.LinkTo(name)
-			linked.Databases = append(linked.Databases, l.Databases...)
+			linked = append(linked, l.Databases...)
 		}
 		ctx, cancel := context.WithTimeout(ctx, time.Minute)
 		defer cancel()
-		if err := (linkService{s.Deployer, s.scripts}).addDatabases(ctx, linked); err != nil {
+		if err := (linkService{s.Deployer, s.scripts}).addDatabases(ctx, name, linked); err != nil {
 			return err
 		}
 	}

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
+	"maps"
+	"slices"
 
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/datarefs"
 	"paas/store/command"
 )
 
@@ -44,25 +46,33 @@ func (s *Manager) RotatePassword(ctx context.Context, name cluster.AppName, send
 
 // retireLogin moves all linked apps to the next login, and revokes the old one.
 func (s *Manager) retireLogin(ctx context.Context, r *control.Report, name cluster.AppName, old, next cluster.Login) error {
-	change, err := changeOfLogin(s.Deployer.Plane, old, next)
+	plain, err := s.Sealer.Open(old.Password, control.LoginPurpose)
 	if err != nil {
 		return err
 	}
-	if err := checkFiles(s.Deployer.Plane, s.Store.State(), name, change); err != nil {
+	password := cluster.Redacted(plain)
+	if err := checkFiles(s.Deployer.Plane, s.Store.State(), name, password); err != nil {
 		return err
 	}
 	for _, from := range s.Store.State().LinkedTo(name) {
 		r.Step("Updating %s with the new password", from)
-		if err := s.replaceLogin(ctx, r, from, name, change); err != nil {
+		if err := s.replaceLogin(ctx, r, from, name); err != nil {
 			return err
 		}
 	}
 	st := s.Store.State()
-	renewed, err := renewedValues(s.Deployer.Plane, st, st.LinkedTo(name), change)
-	if err = cmp.Or(err, checkFiles(s.Deployer.Plane, st, name, change)); err != nil { // an app may have been rolled back
+	var renewed []command.RenewedValue
+	for _, from := range st.LinkedTo(name) {
+		values, err := renewedValues(s.Deployer.Plane, st, st.LookupApp(from), name)
+		if err != nil {
+			return err
+		}
+		renewed = append(renewed, values...)
+	}
+	if err := checkFiles(s.Deployer.Plane, st, name, password); err != nil { // an app may have been rolled back
 		return err
 	}
-	warnings, err := rollbackWarnings(s.Deployer.Plane, st, name, change)
+	warnings, err := rollbackWarnings(s.Deployer.Plane, st, name, password)
 	if err != nil {
 		return err
 	}
@@ -79,28 +89,28 @@ func (s *Manager) setLogins(ctx context.Context, name cluster.AppName, logins []
 	return s.applyLoginsWhenUp(ctx, name)
 }
 
-// replaceLogin releases an app with the new login in every URL of its config that has the old one. Users may have
-// changed or copied the link's URL.
-func (s *Manager) replaceLogin(ctx context.Context, r *control.Report, name, database cluster.AppName, change loginChange) error {
-	res, err := s.Change(ctx, name, "a password rotation", func(_ *cluster.State, app *cluster.App) (command.Command, error) {
-		config, err := s.UnsealStored(app.Key(), app.Config)
-		for key, value := range config {
-			if app.Config[key].Shared != 0 && len(change.in(map[string]cluster.Redacted{key: value})) > 0 {
-				return nil, fmt.Errorf("the shared variable %s of %s contains the password; refer to the link's variable instead, "+
-					"as in paas config set '%[1]s:=${DATABASE_URL}' -a %[2]s", key, name)
-			} else if change.misses(value) && app.Project != nil {
-				return nil, stalePassword(database, app, "variable "+key)
-			} else if change.misses(value) {
-				return nil, fmt.Errorf("%s of %s contains the password outside a URL; get the user and password from "+
-					"paas databases info --url", key, name)
-			}
+// replaceLogin releases an app with the new login in every variable that refers to the old one.
+func (s *Manager) replaceLogin(ctx context.Context, r *control.Report, name, database cluster.AppName) error {
+	res, err := s.Change(ctx, name, "a password rotation", func(st *cluster.State, app *cluster.App) (command.Command, error) {
+		refs, err := datarefs.NewResolver(s.Deployer.Plane, st, app)
+		if err != nil {
+			return nil, err
 		}
-		changed := change.in(config)
+		values, err := refs.Read(app.Config)
+		changed, incomplete := refs.Rotate(values, database)
 		if err != nil || len(changed) == 0 {
 			return nil, err
 		}
-		sealed, err := s.Seal(app.Key(), changed)
-		keepReferences(sealed, app.Config)
+		for _, key := range slices.Sorted(maps.Keys(changed)) {
+			if app.Config[key].Shared != 0 {
+				return nil, fmt.Errorf("the shared variable %s of %s contains the password or its user; refer to the link instead, "+
+					"as in paas config set '%[1]s:=${%[3]s.url}' -a %[2]s", key, name, database)
+			}
+		}
+		if incomplete != "" {
+			return nil, missingUser(database, app, incomplete)
+		}
+		sealed, err := refs.Seal(changed)
 		return command.ChangeConfig{By: s.By(ctx), App: name, Set: sealed}, err
 	})
 	if err != nil || res.Deployment == "" {
@@ -109,82 +119,48 @@ func (s *Manager) replaceLogin(ctx context.Context, r *control.Report, name, dat
 	return s.Watch(ctx, r, name, res.Deployment)
 }
 
-// keepReferences marks the values that replace a template of config as templates.
-func keepReferences(values, config map[string]cluster.Secret) {
-	for key, value := range values {
-		value.Refers = config[key].Refers
-		values[key] = value
+// missingUser returns the error for a variable with the password, if paas cannot tell where the app has the user.
+func missingUser(database cluster.AppName, app *cluster.App, key string) error {
+	if app.Project != nil && slices.Contains(app.Project.Owned.Keys, key) {
+		return stalePassword(database, app, "variable "+key)
 	}
+	return cluster.Conflict("service", "the old password is still valid").
+		Because("%s of %s contains the password outside a URL, and no variable refers to its user, which changes too", key, app.Name).
+		WithHint(fmt.Sprintf("refer to both: paas config set 'DB_USER:=${%s.user}' '%s:=${%[1]s.password}' -a %[3]s\n"+
+			"then rotate again: paas databases rotate %[1]s", database, key, app.Name))
 }
 
-// renewedValues finds the old login in the kept releases of apps. Equal values share one ciphertext, because a rollback
-// compares ciphertexts.
-func renewedValues(c *control.Plane, st *cluster.State, apps []cluster.AppName, change loginChange) ([]command.RenewedValue, error) {
-	var all []command.RenewedValue
-	for _, name := range apps {
-		app, err := st.App(name)
-		if err != nil {
+// renewedValues gives the kept releases of an app the new login of a database.
+func renewedValues(c *control.Plane, st *cluster.State, app *cluster.App, database cluster.AppName) (all []command.RenewedValue, err error) {
+	refs, err := datarefs.NewResolver(c, st, app)
+	if err != nil {
+		return nil, err
+	}
+	now, err := refs.Read(app.Config)
+	if err != nil {
+		return nil, err
+	}
+	seen := map[string]bool{}
+	for release := range st.Releases(app.Name) {
+		values, unreadable := refs.Read(release.Config)
+		changed, _ := refs.Rotate(values, database)
+		sealed, err := refs.Seal(changed)
+		if err := cmp.Or(unreadable, err); err != nil {
 			return nil, err
 		}
-		now, err := c.UnsealStored(app.Key(), app.Config)
-		if err != nil {
-			return nil, err
-		}
-		seen := map[string]bool{}
-		for release := range st.Releases(name) {
-			config, err := c.UnsealStored(app.Key(), release.Config)
-			if err != nil {
-				return nil, err
+		for key, value := range changed {
+			v := command.RenewedValue{App: app.Name, Key: key, Old: release.Config[key], New: sealed[key]}
+			if value.Equal(now[key]) { // a rollback compares ciphertexts
+				v.New = app.Config[key]
 			}
-			changed := change.in(config)
-			sealed, err := c.Seal(app.Key(), changed)
-			if err != nil {
-				return nil, err
+			hasPassword := slices.ContainsFunc(value.Parts(), func(to cluster.LinkPart) bool { return to.Part.Includes(cluster.PartPassword) })
+			if !hasPassword && st.Settings().FeatureLevel >= cluster.LevelOrigins {
+				v.Release = release.Version
 			}
-			keepReferences(sealed, release.Config)
-			for key, value := range sealed {
-				if changed[key] == now[key] {
-					value = app.Config[key]
-				}
-				if old := release.Config[key]; !seen[string(old.Box)] {
-					seen[string(old.Box)] = true
-					all = append(all, command.RenewedValue{App: name, Key: key, Old: old, New: value})
-				}
+			if v.Release != 0 || !seen[string(v.Old.Box)] {
+				seen[string(v.Old.Box)], all = true, append(all, v)
 			}
 		}
 	}
 	return all, nil
-}
-
-// loginChange holds two logins as URLs have them: USER:PASSWORD.
-type loginChange struct{ old, next string }
-
-func changeOfLogin(c *control.Plane, old, next cluster.Login) (loginChange, error) {
-	from, err := c.Sealer.Open(old.Password, control.LoginPurpose)
-	if err != nil {
-		return loginChange{}, err
-	}
-	to, err := c.Sealer.Open(next.Password, control.LoginPurpose)
-	return loginChange{old.User + ":" + string(from), next.User + ":" + string(to)}, err
-}
-
-// in returns the new values of the variables that have the old login.
-func (l loginChange) in(config map[string]cluster.Redacted) map[string]cluster.Redacted {
-	changed := map[string]cluster.Redacted{}
-	for key, value := range config {
-		if strings.Contains(value.Reveal(), l.old) {
-			changed[key] = cluster.Redacted(strings.ReplaceAll(value.Reveal(), l.old, l.next))
-		}
-	}
-	return changed
-}
-
-// misses reports whether a value holds the old password without its user.
-func (l loginChange) misses(value cluster.Redacted) bool {
-	return l.hasOldPassword(strings.ReplaceAll(value.Reveal(), l.old, ""))
-}
-
-func (l loginChange) hasOldPassword(text string) bool {
-	_, password, _ := strings.Cut(l.old, ":")
-	return strings.Contains(text, password)
 }

@@ -2,6 +2,7 @@ package databases
 
 import (
 	"fmt"
+	"strings"
 
 	"paas/cluster"
 	"paas/server/control"
@@ -9,7 +10,7 @@ import (
 
 // checkFiles refuses to revoke a password that is in a file of a linked app's current or deploying release. Only paas
 // apply writes files. It uses the newest login, so this check must not precede the creation of that login.
-func checkFiles(c *control.Plane, st *cluster.State, database cluster.AppName, change loginChange) error {
+func checkFiles(c *control.Plane, st *cluster.State, database cluster.AppName, password cluster.Redacted) error {
 	for _, name := range st.LinkedTo(database) {
 		app, err := st.App(name)
 		if err != nil {
@@ -20,7 +21,7 @@ func checkFiles(c *control.Plane, st *cluster.State, database cluster.AppName, c
 			if release.Version != app.Current && (deploying == nil || release.Version != deploying.Release) {
 				continue
 			}
-			if path, err := fileWithOldPassword(c, app, release, change); err != nil {
+			if path, err := fileWithOldPassword(c, app, release, password); err != nil {
 				return err
 			} else if path != "" {
 				return stalePassword(database, app, "file "+path)
@@ -39,7 +40,7 @@ func stalePassword(database cluster.AppName, app *cluster.App, where string) err
 }
 
 // rollbackWarnings names the newest release of each linked app whose files have the old password.
-func rollbackWarnings(c *control.Plane, st *cluster.State, database cluster.AppName, change loginChange) ([]string, error) {
+func rollbackWarnings(c *control.Plane, st *cluster.State, database cluster.AppName, password cluster.Redacted) ([]string, error) {
 	var all []string
 	for _, name := range st.LinkedTo(database) {
 		app, err := st.App(name)
@@ -48,7 +49,7 @@ func rollbackWarnings(c *control.Plane, st *cluster.State, database cluster.AppN
 		}
 		warning := ""
 		for release := range st.Releases(name) {
-			if path, err := fileWithOldPassword(c, app, release, change); err != nil {
+			if path, err := fileWithOldPassword(c, app, release, password); err != nil {
 				return nil, err
 			} else if path != "" {
 				warning = fmt.Sprintf("file %s in %s of %s has the old password, so a rollback to it or an earlier release "+
@@ -63,13 +64,13 @@ func rollbackWarnings(c *control.Plane, st *cluster.State, database cluster.AppN
 }
 
 // fileWithOldPassword returns the path of the first file of a release that has the old password, or "".
-func fileWithOldPassword(c *control.Plane, app *cluster.App, release *cluster.Release, change loginChange) (string, error) {
+func fileWithOldPassword(c *control.Plane, app *cluster.App, release *cluster.Release, password cluster.Redacted) (string, error) {
 	for _, f := range release.Files {
 		plain, err := c.Unseal(app.Key(), map[string]cluster.Secret{f.Path: f.Content})
 		if err != nil {
 			return "", err
 		}
-		if change.hasOldPassword(plain[f.Path].Reveal()) {
+		if strings.Contains(plain[f.Path].Reveal(), password.Reveal()) {
 			return f.Path, nil
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 func TestRotationFindsTheOldPasswordInFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, change := controltest.New(t), loginChange{old: "app:old-secret", next: "app2:new-secret"}
+		p, password := controltest.New(t), cluster.Redacted("old-secret")
 		app := cluster.App{Name: "shop", Links: []cluster.Link{{To: "db"}}}
 		state := func(current, deploying cluster.ReleaseVersion) *cluster.State {
 			d := (&cluster.State{}).Draft(1)
@@ -35,15 +35,15 @@ func TestRotationFindsTheOldPasswordInFiles(t *testing.T) {
 			return d.State()
 		}
 		for _, st := range []*cluster.State{state(1, 0), state(2, 0), state(3, 2)} {
-			e, ok := errors.AsType[*cluster.Error](checkFiles(p, st, "db", change))
+			e, ok := errors.AsType[*cluster.Error](checkFiles(p, st, "db", password))
 			if !ok || e.Reason != "file /etc/shop.conf of shop contains it" || !strings.Contains(e.Hint, "paas apply") {
 				t.Errorf("got %#v", e)
 			}
 		}
-		if err := checkFiles(p, state(3, 0), "db", change); err != nil {
+		if err := checkFiles(p, state(3, 0), "db", password); err != nil {
 			t.Errorf("after paas apply: %v", err)
 		}
-		got, err := rollbackWarnings(p, state(3, 0), "db", change)
+		got, err := rollbackWarnings(p, state(3, 0), "db", password)
 		if err != nil || len(got) != 1 || !strings.HasPrefix(got[0], "file /etc/shop.conf in v2 of shop has") {
 			t.Errorf("warnings: %q, %v", got, err)
 		}

@@ -2,7 +2,6 @@ package datarefs
 
 import (
 	"slices"
-	"strings"
 
 	"paas/cluster"
 )
@@ -26,13 +25,13 @@ func (r *Resolver) Access(releases ...*cluster.Release) (Access, error) {
 		if err != nil {
 			return all, err
 		}
-		for key, value := range values {
-			for password, name := range r.passwords {
-				if strings.Contains(value.Reveal(), password) {
-					all.Logins[name] = true
-				}
+		for _, t := range r.targets {
+			if t.admits(values) {
+				all.Logins[t.db.Name] = true
 			}
-			for _, url := range databaseHostRE().FindAllStringSubmatch(value.Reveal(), -1) {
+		}
+		for key, value := range values {
+			for _, url := range databaseHostRE().FindAllStringSubmatch(value.Text().Reveal(), -1) {
 				if !r.isLinked(url[1]) {
 					all.External[key] = true
 				}
@@ -48,13 +47,4 @@ func (r *Resolver) isLinked(host string) bool {
 		to := r.st.LookupApp(l.To)
 		return string(l.Host) == host || to != nil && r.app.SameProject(to) && slices.Contains(to.Project.Aliases, host)
 	})
-}
-
-// valuesOf returns the variables of a release by name, and its files by path.
-func (r *Resolver) valuesOf(release *cluster.Release) (map[string]cluster.Redacted, error) {
-	sealed := cluster.CloneConfig(release.Config)
-	for _, f := range release.Files {
-		sealed[f.Path] = f.Content
-	}
-	return r.plane.Unseal(r.app.Key(), sealed)
 }

@@ -1,75 +1,129 @@
 package datarefs
 
 import (
+	"bytes"
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
 	"paas/api"
 	"paas/cluster"
-	"paas/services"
 )
 
 // Kept returns the variables that must stay as they are when the app returns to the release old, sorted.
-func (r *Resolver) Kept(old *cluster.Release) (kept []api.KeptVariable, err error) {
-	now, err := r.plane.Unseal(r.app.Key(), r.app.Config)
-	if err != nil {
-		return nil, err
-	}
-	then, err := r.plane.Unseal(r.app.Key(), old.Config)
-	if err != nil {
-		return nil, err
-	}
-	for _, d := range cluster.ConfigDifferences(r.app.Config, old.Config) {
-		if reason := r.reasonToKeep(d.Key, now[d.Key], then[d.Key]); reason != "" {
-			kept = append(kept, api.KeptVariable{Name: d.Key, Reason: reason})
-		}
-	}
-	return kept, nil
+func (r *Resolver) Kept(old *cluster.Release) ([]api.KeptVariable, error) {
+	reasons, err := r.reasonsToKeep(old)
+	return listKept(reasons), err
 }
 
-// reasonToKeep returns why a variable must not get its earlier value, or "". An unset variable has the value "".
-func (r *Resolver) reasonToKeep(key string, now, then cluster.Redacted) string {
-	if endpoint(now) == endpoint(then) {
+// KeptConfig is Kept for a rollback that keeps all variables. Those that the commands of old need still return if they
+// are unset.
+func (r *Resolver) KeptConfig(old *cluster.Release) ([]api.KeptVariable, error) {
+	reasons, err := r.reasonsToKeep(old)
+	if err != nil {
+		return nil, err
+	}
+	var needed []string
+	for _, p := range old.Processes {
+		needed = append(needed, cluster.References(strings.Join(slices.Concat(p.Command, p.Check.Command), " "))...)
+	}
+	for _, d := range cluster.ConfigDifferences(r.app.Config, old.Config) {
+		if d.Had || !slices.Contains(needed, d.Key) {
+			reasons[d.Key] = cmp.Or(reasons[d.Key], "the current variables are kept")
+		}
+	}
+	return listKept(reasons), nil
+}
+
+func listKept(reasons map[string]string) (kept []api.KeptVariable) {
+	for _, key := range slices.Sorted(maps.Keys(reasons)) {
+		if reasons[key] != "" {
+			kept = append(kept, api.KeptVariable{Name: key, Reason: reasons[key]})
+		}
+	}
+	return kept
+}
+
+// reasonsToKeep returns the reason for each variable that differs in old, which is "" if it may return.
+func (r *Resolver) reasonsToKeep(old *cluster.Release) (map[string]string, error) {
+	now, err := r.valuesOf(&cluster.Release{Config: r.app.Config})
+	then, failed := r.valuesOf(&cluster.Release{Config: old.Config})
+	if err := cmp.Or(err, failed); err != nil {
+		return nil, err
+	}
+	reasons := map[string]string{}
+	for _, key := range slices.AppendSeq(slices.Collect(maps.Keys(now)), maps.Keys(then)) {
+		if a, b := r.app.Config[key], old.Config[key]; !bytes.Equal(a.Box, b.Box) || !slices.Equal(a.Links, b.Links) {
+			reasons[key] = r.reasonToKeep(key, now[key], then[key])
+		}
+	}
+	r.keepTogether(reasons, now, then)
+	return reasons, nil
+}
+
+// reasonToKeep returns why a variable must not get its earlier value, or "". An unset variable has the zero Value.
+func (r *Resolver) reasonToKeep(key string, now, then Value) string {
+	if endpoint(now) == endpoint(then) && (then.references() == nil || slices.Equal(now.hosts(), then.hosts())) {
 		return ""
 	}
+	unset := now.Text() == ""
+	revoked := slices.ContainsFunc(then.hosts(), func(host cluster.Hostname) bool { return r.revoked(then, host) })
 	if l, linked := r.linkOf(key); linked {
-		if now == "" && slices.Contains(wordRE().FindAllString(then.Reveal(), -1), string(l.Host)) {
+		if unset && !revoked && r.leadsTo(then, l) {
 			return "" // it was unset by mistake, or its release failed
 		}
 		return "it belongs to the link to " + string(l.To)
 	}
-	switch from, to := r.database(key, now), r.database(key, then); {
-	case then == "" && r.generated(key):
+	switch from, to := r.database(now), r.database(then); {
+	case then.Text() == "" && r.generated(key):
 		return "it is a generated secret"
-	case then == "" || from == to:
+	case then.Text() == "":
 		return ""
-	case now == "" && r.unlinked(key, to):
-		return "no link sets it any more; paas apply sets it again"
-	case now == "" && r.inUse(to):
-		return ""
-	default:
+	case from != to && !unset:
 		return "its earlier value refers to " + cmp.Or(to, otherDatabase)
+	case revoked:
+		return "its earlier password is no longer valid"
 	}
+	for _, host := range then.hosts() {
+		if !r.inUse(host) && !now.Uses(host) {
+			return "its earlier value refers to database " + string(r.nameAt(host))
+		}
+	}
+	if host := hostOf(then); unset && strings.HasSuffix(string(host), privateSuffix) && !r.inUse(host) && r.st.LookupApp(r.nameAt(host)) != nil {
+		return "the link to " + string(r.nameAt(host)) + " was removed"
+	}
+	return ""
 }
 
-// inUse reports whether the app has a link to a database that no other link has replaced.
-func (r *Resolver) inUse(database string) bool {
-	return slices.ContainsFunc(r.app.Links, func(l cluster.Link) bool {
-		to, err := r.st.App(l.To)
-		return err == nil && database == "database "+string(l.To) && (l.Variable != "" || r.app.SameProject(to))
-	})
-}
-
-// unlinked reports whether key is the usual variable of a project's database, and was removed by command while the file
-// still sets it. Unlike other links, the one to that database outlives paas unlink.
-func (r *Resolver) unlinked(key, database string) bool {
-	to := r.st.LookupApp(cluster.AppName(strings.TrimPrefix(database, "database ")))
-	if to == nil || to.Service == nil || !r.app.SameProject(to) || !slices.Contains(r.app.Project.Owned.Keys, key) {
-		return false
+// keepTogether adds reasons so that a login in separate variables does not return in part, and so that no variable
+// returns to a database that the kept ones have left.
+func (r *Resolver) keepTogether(reasons map[string]string, now, then Values) {
+	stays, left := map[cluster.Hostname]string{}, map[cluster.Hostname]string{}
+	for _, k := range listKept(reasons) {
+		for _, host := range now[k.Name].hosts() {
+			if now[k.Name].isSeparate(host) {
+				stays[host] = k.Name
+			}
+		}
+		for _, host := range then[k.Name].hosts() {
+			if then[k.Name].isSeparate(host) || !now.Uses(host) {
+				left[host] = k.Name
+			}
+		}
 	}
-	recipe, err := services.Find(to.Service.Kind)
-	return err == nil && recipe.Variable == key
+	for key, reason := range reasons {
+		with := ""
+		for _, host := range now[key].hosts() {
+			with = cmp.Or(with, stays[host])
+		}
+		for _, host := range then[key].hosts() {
+			with = cmp.Or(with, left[host])
+		}
+		if reason == "" && with != "" {
+			reasons[key] = "it belongs to the same database as " + with
+		}
+	}
 }
 
 // generated reports whether a build gave the variable a random default. If a rollback removed it, the next deployment

@@ -56,8 +56,8 @@ func (r *Resolver) databases(release *cluster.Release) (uses, error) {
 	values, err := r.valuesOf(release)
 	all := uses{}
 	for key, value := range values {
-		url := databaseURLRE().FindStringSubmatch(value.Reveal())
-		if all[key] = r.database(key, value); all[key] == "" && url != nil {
+		url := databaseURLRE().FindStringSubmatch(value.Text().Reveal())
+		if all[key] = r.database(value); all[key] == "" && url != nil {
 			all[key] = unmanagedDatabase + url[1]
 		}
 	}

@@ -8,11 +8,12 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"paas/api"
-	"paas/api/rest"
 	"paas/cluster"
+	"paas/server/datarefs"
 )
 
 // clone is the description of a clone, derived from the running source.
@@ -22,8 +23,6 @@ type clone struct {
 	request api.CloneProject
 	source  cluster.Project
 	members map[string]*cluster.App
-	// mayRead is set if the caller may read the source's secrets.
-	mayRead bool
 
 	project api.Project
 	// shared are the clone's shared variables.
@@ -36,7 +35,6 @@ type clone struct {
 // describe reads the source of a clone. The caller's role has been checked.
 func (m *Manager) describe(ctx context.Context, st *cluster.State, source cluster.Project, in api.CloneProject) (*clone, error) {
 	c := &clone{Manager: m, st: st, request: in, source: source, members: st.Members(source.Name),
-		mayRead:   rest.ActorFrom(ctx).NeedSecrets(source) == nil,
 		inherited: map[string]bool{}, omitted: map[string]bool{}, secrets: map[string]bool{}, matched: map[string]bool{}}
 	if len(c.members) == 0 {
 		return nil, cluster.Conflict("project", "project %s has nothing to clone", source.Name).Because("it has no apps")
@@ -162,7 +160,7 @@ func (c *clone) hosts() map[string]string {
 // takes reports whether the clone gets a variable or a file that is the user's, and lists it in the plan.
 func (c *clone) takes(name string) (taken bool) {
 	for _, pattern := range c.request.Inherit {
-		if matches, _ := path.Match(pattern, name); matches || pattern == name {
+		if selects(pattern, name) {
 			taken, c.matched[pattern] = true, true
 		}
 	}
@@ -172,6 +170,14 @@ func (c *clone) takes(name string) (taken bool) {
 		c.omitted[name] = true
 	}
 	return taken
+}
+
+// selects reports whether a pattern matches a variable, a file, or a directory above that file.
+func selects(pattern, name string) bool {
+	if matches, _ := path.Match(pattern, name); matches || pattern == name {
+		return true
+	}
+	return path.IsAbs(name) && path.IsAbs(pattern) && name != "/" && selects(path.Clean(pattern), path.Dir(name))
 }
 
 // copies reports whether the clone gets a variable. One that is derived may be named too.
@@ -200,26 +206,30 @@ func (c *clone) describeShared(t *translator) error {
 // describeValues gives a service its variables and files.
 func (c *clone) describeValues(s *api.ProjectService, t *translator) error {
 	app := c.members[s.Name]
-	values, err := c.ownValues(app, s.CopyOf)
+	refs, err := datarefs.NewResolver(c.Plane, c.st, app)
+	if err != nil {
+		return err
+	}
+	values, err := c.ownValues(refs, app, s.CopyOf)
 	if err = cmp.Or(err, c.learn(t, app)); err != nil {
 		return err
 	}
-	var texts, withheld []string
+	var texts []string
 	s.Env = map[string]cluster.Redacted{}
 	templates := api.ChangeConfig{Set: map[string]cluster.Redacted{}}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		switch sealed := app.Config[key]; {
-		case !c.copies(t, key, sealed, values[key]):
-			withheld = append(withheld, values[key].Reveal())
+		switch sealed, value := app.Config[key], t.placeholders(values[key]); {
+		case !c.copies(t, key, sealed, value):
 		case sealed.Refers != nil:
-			templates.Set[key], templates.Templates = newTranslator(t.hosts).translate(values[key]), append(templates.Templates, key)
+			templates.Set[key], templates.Templates = newTranslator(t.hosts).translate(value), append(templates.Templates, key)
+			texts = append(texts, value.Reveal())
 		default:
-			s.Env[key] = t.translate(values[key])
+			s.Env[key] = t.translate(value)
 			texts = append(texts, s.Env[key].Reveal())
 		}
 	}
 	s.Templates = templates
-	if err := cmp.Or(c.describeCode(s, values, newTranslator(t.hosts)), c.describeFiles(s, t, withheld)); err != nil {
+	if err := cmp.Or(c.describeCode(s, values, newTranslator(t.hosts)), c.describeFiles(s, t, refs)); err != nil {
 		return err
 	}
 	for _, f := range s.Files {
@@ -231,7 +241,7 @@ func (c *clone) describeValues(s *api.ProjectService, t *translator) error {
 
 // describeCode handles the addresses of the source in a service's code. It overrides the image's default variables, unless
 // the app has its own values, and notes the commands.
-func (c *clone) describeCode(s *api.ProjectService, own map[string]cluster.Redacted, t *translator) error {
+func (c *clone) describeCode(s *api.ProjectService, own datarefs.Values, t *translator) error {
 	if s.CopyOf == nil {
 		return nil
 	}
@@ -252,18 +262,18 @@ func (c *clone) describeCode(s *api.ProjectService, own map[string]cluster.Redac
 
 // ownValues returns the variables that a user or a file has set in an app. Links, the project and the image set the others
 // again.
-func (c *clone) ownValues(app *cluster.App, r *cluster.Release) (map[string]cluster.Redacted, error) {
-	values, err := c.UnsealStored(app.Key(), app.Config)
+func (c *clone) ownValues(refs *datarefs.Resolver, app *cluster.App, r *cluster.Release) (datarefs.Values, error) {
+	values, err := refs.Read(app.Config)
 	if err != nil {
 		return nil, err
 	}
 	origin := cmp.Or(cmp.Or(r, &cluster.Release{}).Origin, &cluster.Origin{})
 	defaults, err := c.UnsealStored(app.Key(), origin.Defaults)
-	maps.DeleteFunc(values, func(key string, value cluster.Redacted) bool {
+	maps.DeleteFunc(values, func(key string, value datarefs.Value) bool {
 		usual, hasDefault := defaults[key]
 		linked := slices.ContainsFunc(app.Links, func(l cluster.Link) bool { return slices.Contains(l.Variables(), key) })
 		generated := origin.Generated[key] != "" && !c.namesSecret(key)
-		return linked || generated || app.Config[key].Shared != 0 || hasDefault && usual == value
+		return linked || generated || app.Config[key].Shared != 0 || hasDefault && usual == value.Text()
 	})
 	return values, err
 }
@@ -286,11 +296,7 @@ func (c *clone) learn(t *translator, app *cluster.App) error {
 	}
 	for _, l := range app.Links {
 		if to := c.st.LookupApp(l.To); to != nil && to.Service != nil && app.SameProject(to) {
-			_, address, err := c.config.Databases.LinkURL(c.st, to, l.Host)
-			if err != nil {
-				return err
-			}
-			t.addDatabase(to.Project.Service, address)
+			t.databases[l.Host] = to.Project.Service
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(secrets)) {
@@ -303,31 +309,25 @@ func (c *clone) learn(t *translator, app *cluster.App) error {
 	return nil
 }
 
-// describeFiles copies the files of a service's release. One that may hold a secret must be named.
-func (c *clone) describeFiles(s *api.ProjectService, t *translator, withheld []string) error {
+// describeFiles copies the files of a service's release by the rule of its variables: one that holds anything but what
+// paas has made must be named.
+func (c *clone) describeFiles(s *api.ProjectService, t *translator, refs *datarefs.Resolver) error {
 	if s.CopyOf == nil {
 		return nil
 	}
-	shared, err := c.UnsealStored(c.source.Name.Key(), c.source.Config)
-	if err != nil {
-		return err
-	}
-	for key, value := range shared {
-		if _, copied := c.shared.Set[key]; !copied {
-			withheld = append(withheld, value.Reveal())
-		}
-	}
 	for _, f := range s.CopyOf.Files {
-		plain, err := c.UnsealStored(c.st.KeyOf(s.CopyOf.App), map[string]cluster.Secret{f.Path: f.Content})
+		plain, err := refs.Read(map[string]cluster.Secret{f.Path: f.Content})
 		if err != nil {
 			return err
 		}
-		content := plain[f.Path]
-		if !t.derived(content) && (!c.mayRead || t.mayBeSecret(f.Path, content, withheld)) && !c.takes(f.Path) {
+		content, marked := plain[f.Path].Text(), t.placeholders(plain[f.Path])
+		line := strings.TrimSpace(marked.Reveal())
+		derived := line == "" || !strings.ContainsFunc(line, unicode.IsSpace) && t.derived(cluster.Redacted(line))
+		if !derived && !c.takes(f.Path) {
 			continue
 		}
 		if c.matched[f.Path] = true; utf8.ValidString(content.Reveal()) {
-			content = t.translate(content)
+			content = t.translate(marked)
 		}
 		s.Files = append(s.Files, api.ServiceFile{Path: f.Path, Mode: f.Mode, UID: f.UID, GID: f.GID, Content: []byte(content)})
 	}

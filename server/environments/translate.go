@@ -5,12 +5,12 @@ import (
 	"encoding/base64"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/datarefs"
 )
 
 var (
@@ -22,10 +22,6 @@ var (
 		`(\$\{paas\.\w+\}|[A-Za-z0-9_.-]+)(?::(?:[0-9]+|\$\{paas\.\w+\}))?(/[^?]*)?(\?.*)?$`)
 	// plainPathRE matches a URL path that is too simple to hold a token, such as /api/v1/login.
 	plainPathRE = cluster.Pattern(`^(/[a-z_.-]{0,14}[0-9]?)*$`)
-	// credentialRE matches a private key, a password in a URL or a setting, or a file that is a single word. A placeholder
-	// is no credential.
-	credentialRE = cluster.Pattern(`(?i)PRIVATE KEY|://[^:/@\s]*:[^$@\s][^@\s]*@|` +
-		`(password|passwd|secret|token|api_?key)\w*["']?\s*[:=]\s*["']?[^\s$"']|^[^\s{]{8,}\s*$`)
 	uuidRE      = cluster.Pattern(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 	hexRE       = cluster.Pattern(`^[0-9a-f]+$`)
 	lowercaseRE = cluster.Pattern(`^[a-z]+$`)
@@ -40,12 +36,15 @@ type translator struct {
 	hosts map[string]string
 	// parts maps texts that are replaced wherever they occur, and wholes those that are replaced only as a whole value.
 	parts, wholes map[string]string
+	// databases has the project's databases by the hosts of their links.
+	databases map[cluster.Hostname]string
 	// variables describes the placeholders in the replacements.
 	variables map[string]api.ServiceVariable
 }
 
 func newTranslator(hosts map[string]string) *translator {
-	return &translator{hosts: hosts, parts: map[string]string{}, wholes: map[string]string{}, variables: map[string]api.ServiceVariable{}}
+	return &translator{hosts: hosts, parts: map[string]string{}, wholes: map[string]string{},
+		databases: map[cluster.Hostname]string{}, variables: map[string]api.ServiceVariable{}}
 }
 
 // addSecret replaces a generated secret with a new one of the same form.
@@ -68,31 +67,17 @@ func (t *translator) addSecret(name string, value cluster.Redacted) {
 	}
 }
 
-// addDatabase replaces the login of a managed database, which has the given URL in the source.
-func (t *translator) addDatabase(service string, address cluster.Redacted) {
-	u, err := url.Parse(address.Reveal())
-	if err != nil {
-		return // the value is then left out, like any other
-	}
-	n := len(t.variables)
-	part := func(name string) string {
-		key := fmt.Sprintf("DATABASE_%d_%s", n, name)
-		t.variables[key] = api.ServiceVariable{Kind: api.VariableDatabase, Service: service, Part: name}
-		return cluster.Reference(key)
-	}
-	if password, set := u.User.Password(); set {
-		t.parts[password] = part("password")
-		t.parts["://"+u.User.Username()+":"+password] = "://" + part("user") + ":" + part("password")
-	}
-	for name, value := range map[string]string{"user": u.User.Username(), "port": u.Port()} {
-		t.wholes[value] = part(name)
-	}
-	if name := strings.TrimPrefix(u.Path, "/"); name != u.User.Username() {
-		t.wholes[name] = part("name")
-	} else { // which of the two a value means is unknown, and a new database has this name for both
-		t.wholes[name] = name
-	}
-	delete(t.wholes, "")
+// placeholders returns a value with a placeholder for each reference to a database of the project.
+func (t *translator) placeholders(value datarefs.Value) cluster.Redacted {
+	return value.Format(func(to cluster.LinkPart, text cluster.Redacted) cluster.Redacted {
+		service, known := t.databases[to.Host]
+		if !known || to.Part == cluster.PartHost && t.hosts[text.Reveal()] == text.Reveal() { // an alias stays
+			return text
+		}
+		name := fmt.Sprintf("DATABASE_%x_%s_%s", service, to.Database, to.Part)
+		t.variables[name] = api.ServiceVariable{Kind: api.VariableDatabase, Service: service, Part: to.Selector()}
+		return cluster.Redacted(cluster.Reference(name))
+	})
 }
 
 // translate returns the clone's form of a value.
@@ -135,7 +120,11 @@ func (t *translator) derived(value cluster.Redacted) bool {
 	if strings.HasPrefix(scheme, "http") && (user != "" && password == "" || !plainPathRE().MatchString(path)) {
 		return false
 	}
-	return slices.Contains(slices.Collect(maps.Values(t.hosts)), host) && (password == "" || isPlaceholder(password)) &&
+	isDatabase := isPlaceholder(host) && t.variables[cluster.References(host)[0]].Kind == api.VariableDatabase
+	if isDatabase && scheme == "" { // a whole URL with a path or options, or a host with a port
+		return true
+	}
+	return (isDatabase || slices.Contains(slices.Collect(maps.Values(t.hosts)), host)) && (password == "" || isPlaceholder(password)) &&
 		(query == "" || isPlaceholder(password) && !strings.HasPrefix(scheme, "http"))
 }
 
@@ -148,12 +137,4 @@ func (t *translator) used(texts ...string) map[string]api.ServiceVariable {
 		}
 	}
 	return all
-}
-
-// mayBeSecret reports whether a file looks like a secret, or has one of the withheld values in it.
-func (t *translator) mayBeSecret(path string, content cluster.Redacted, withheld []string) bool {
-	return strings.HasPrefix(path, "/run/secrets/") || credentialRE().MatchString(t.translate(content).Reveal()) ||
-		slices.ContainsFunc(withheld, func(value string) bool {
-			return len(value) >= minSecretBytes && strings.Contains(content.Reveal(), value)
-		})
 }

@@ -4,26 +4,27 @@ import (
 	"strings"
 	"testing"
 
+	"paas/api"
 	"paas/cluster"
 )
 
-const sourceSecret, sourcePassword = "Secret0123456789", "Password0123456789"
+const sourceSecret, passwordPlaceholder = "Secret0123456789", "${paas.PASSWORD}"
 
 func shopTranslator() *translator {
 	t := newTranslator(map[string]string{"store": "store", "shop-db.internal": "shop-qa-db.internal", "shop.example.com": "shop-qa-web.example.com"})
 	t.addSecret("KEY", sourceSecret)
-	t.addDatabase("db", "postgres://app:"+sourcePassword+"@shop-db.internal:5432/app")
+	t.variables["PASSWORD"] = api.ServiceVariable{Kind: api.VariableDatabase, Service: "db", Part: "password"}
 	return t
 }
 
 func TestOnlyValuesThatPointIntoTheProjectAreDerived(t *testing.T) {
 	for value, want := range map[cluster.Redacted]bool{
 		sourceSecret:                     true,
-		sourcePassword:                   true,
+		passwordPlaceholder:              true,
 		"store:9000":                     true,
 		"https://shop.example.com/login": true,
-		"postgres://app:" + sourcePassword + "@shop-db.internal/app?sslmode=off": true,
-		"store://app:" + sourceSecret + "@store:9000/x":                          true,
+		"postgres://app:" + passwordPlaceholder + "@shop-db.internal/app?sslmode=off": true,
+		"store://app:" + sourceSecret + "@store:9000/x":                               true,
 
 		"https://shop.example.com/hooks/9f8e7d6c":          false,
 		"https://chosen@shop.example.com/1":                false,
@@ -45,30 +46,17 @@ func FuzzACopiedValueHasNoSecretOfTheSource(f *testing.F) {
 	f.Add("Bearer ", "")
 	f.Add(`{"key":"`, `"}`)
 	f.Fuzz(func(t *testing.T, before, after string) {
-		for _, secret := range []string{sourceSecret, sourcePassword} {
-			if got := shopTranslator().translate(cluster.Redacted(before + secret + after)).Reveal(); strings.Contains(got, secret) {
-				t.Errorf("got %q", got)
-			}
+		if got := shopTranslator().translate(cluster.Redacted(before + sourceSecret + after)).Reveal(); strings.Contains(got, sourceSecret) {
+			t.Errorf("got %q", got)
 		}
 	})
 }
 
-func TestFilesThatLookLikeSecretsAreNotCopiedUnasked(t *testing.T) {
-	for content, want := range map[cluster.Redacted]bool{
-		"location / { proxy_pass http://store:9000; }":                     false,
-		"password: " + sourceSecret + "\n":                                 false,
-		"url = postgres://app:" + sourcePassword + "@shop-db.internal/app": false,
-		"password: ''\n": false,
-
-		"smtp:\n  password: chosen\n":              true,
-		`{"apiKey": "chosen"}`:                     true,
-		"url = smtp://app:chosen@mail.example.org": true,
-		"-----BEGIN PRIVATE KEY-----\n":            true,
-		"9f8e7d6c5b4a\n":                           true,
-		"relay withheld-value":                     true,
-	} {
-		if got := shopTranslator().mayBeSecret("/etc/app", content, []string{"withheld-value"}); got != want {
-			t.Errorf("%q: got %t", content.Reveal(), got)
+func TestADirectorySelectsItsFiles(t *testing.T) {
+	for pattern, want := range map[string]bool{"/etc/nginx/conf.d/a.conf": true, "/etc/nginx": true, "/etc/nginx/": true, "/etc/*": true,
+		"/": true, "*": false, "/etc/ng": false, "": false} {
+		if got := selects(pattern, "/etc/nginx/conf.d/a.conf"); got != want {
+			t.Errorf("%q: got %t", pattern, got)
 		}
 	}
 }

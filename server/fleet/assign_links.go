@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
+	"strings"
 
 	"paas/api/mesh"
 	"paas/cluster"
@@ -140,6 +141,7 @@ func outgoingLinks(app *cluster.App, all map[cluster.AppName]appLinks) []mesh.Li
 		if !to.target.exists {
 			continue // the other database of a finishing upgrade
 		}
+		l.Retired = false // older agents do not know the field
 		link := mesh.Link{Link: l, ToID: to.target.id, Service: to.target.service, Sleeps: to.target.sleeps}
 		if !to.target.holds || app.Service != nil {
 			link.Hosts = to.target.hosts
@@ -148,9 +150,22 @@ func outgoingLinks(app *cluster.App, all map[cluster.AppName]appLinks) []mesh.Li
 			// The URL in a variable has no port, so such a link still needs port 80 for the app's own.
 			link.Aliases, link.Exact = to.app.Project.Aliases, l.Variable == ""
 		}
+		if app.Service == nil && to.target.service && !strings.HasPrefix(string(l.Host), string(l.To)+".") {
+			link.Aliases = withCurrentName(link.Aliases, l.To, links)
+		}
 		out = append(out, link)
 	}
 	return out
+}
+
+// withCurrentName adds the host that a database has after a rename or a major upgrade, unless one of links has it. The
+// URL that paas prints for the database has that host.
+func withCurrentName(aliases []string, database cluster.AppName, links []cluster.Link) []string {
+	host := database.PrivateHost()
+	if slices.ContainsFunc(links, func(l cluster.Link) bool { return l.Host == host }) {
+		return aliases
+	}
+	return append(slices.Clip(aliases), string(host))
 }
 
 // linkTarget describes an app to those that are linked to it.

@@ -20,6 +20,7 @@ type Databases interface {
 	Rebuild(ctx context.Context, r *control.Report, name cluster.AppName, since time.Time) (*api.DeployResult, error)
 	CheckRollback(st *cluster.State, c command.Rollback) error
 	DecideLink(ctx context.Context, in api.CreateLink) deploy.Decision
+	DecideUnlink(ctx context.Context, to cluster.AppName) deploy.Decision
 }
 
 // Apps has the changes that need no new image.

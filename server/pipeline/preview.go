@@ -8,15 +8,16 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/datarefs"
 	"paas/server/deploy"
 	"paas/server/releaseplan"
 )
 
 func (s *service) Preview(ctx context.Context, name cluster.AppName, in api.PreviewRequest) (*api.Preview, error) {
-	asked := []bool{in.Rollback != nil, in.Promote != nil, in.Config != nil, in.Restart != nil, in.Link != nil, in.Job != nil}
+	asked := []bool{in.Rollback != nil, in.Promote != nil, in.Config != nil, in.Restart != nil, in.Link != nil, in.Unlink != "", in.Job != nil}
 	if len(slices.DeleteFunc(asked, func(set bool) bool { return !set })) != 1 {
 		return nil, cluster.Invalid("request", "a preview needs exactly one change").
-			WithHint("set one of rollback, data_rollback, promote, config, restart, link and job")
+			WithHint("set one of rollback, data_rollback, promote, config, restart, link, unlink and job")
 	}
 	now, _, err := s.FindApp(ctx, name)
 	if err != nil {
@@ -52,14 +53,38 @@ func (s *service) preview(ctx context.Context, st *cluster.State, app *cluster.A
 		decide = s.config.Apps.DecideConfig(ctx, *in.Config)
 	case in.Restart != nil:
 		decide = s.config.Apps.DecideRestart(ctx, *in.Restart)
+	case in.Link != nil:
+		return s.previewLink(st, app, s.config.Databases.DecideLink(ctx, *in.Link))
 	default:
-		decide = s.config.Databases.DecideLink(ctx, *in.Link)
+		return s.previewLink(st, app, s.config.Databases.DecideUnlink(ctx, in.Unlink))
 	}
 	c, err := decide(st, app)
 	if err != nil {
 		return nil, err
 	}
 	return releaseplan.Preview(st, app.Name, c)
+}
+
+// previewLink returns the preview of a link or an unlink, with the variables and files that it leaves behind.
+func (s *service) previewLink(st *cluster.State, app *cluster.App, decide deploy.Decision) (*api.Preview, error) {
+	c, err := decide(st, app)
+	if err != nil {
+		return nil, err
+	}
+	p, err := releaseplan.Preview(st, app.Name, c)
+	if err == nil && c != nil {
+		st, err = releaseplan.Simulate(st, c)
+	}
+	if err != nil {
+		return nil, err
+	}
+	refs, err := datarefs.NewResolver(s.Plane, st, st.LookupApp(app.Name))
+	if err != nil {
+		return nil, err
+	}
+	warnings, err := refs.Warnings()
+	p.Warnings = append(p.Warnings, warnings...)
+	return p, err
 }
 
 func (s *service) previewPromotion(ctx context.Context, st *cluster.State, app *cluster.App, in api.Promote) (*api.Preview, error) {

@@ -9,6 +9,7 @@ import (
 
 	"paas/builder/recipe"
 	"paas/cluster"
+	"paas/server/datarefs"
 )
 
 // copies reports whether a service is yet to get the release of another app as its first.
@@ -25,7 +26,7 @@ func (p *pass) copyRelease(s *service, u *update) (err error) {
 		process.Autoscale = nil
 		c.Processes[t] = process
 	}
-	templates, err := p.SealChange(p.app(s).Key(), s.Templates)
+	templates, err := p.sealTemplates(s)
 	if err != nil {
 		return err
 	}
@@ -58,6 +59,26 @@ func (p *pass) copyRelease(s *service, u *update) (err error) {
 		maps.Copy(c.DefaultConfig, o.Defaults)
 	}
 	return err
+}
+
+// sealTemplates encrypts the variables of a copy that refer to other variables.
+func (p *pass) sealTemplates(s *service) (map[string]cluster.Secret, error) {
+	values, unknown := p.values(s)
+	refs, err := datarefs.NewResolver(p.Plane, p.st, p.app(s))
+	if err := cmp.Or(unknown, err); err != nil {
+		return nil, err
+	}
+	all := datarefs.Values{}
+	for key, text := range s.Templates.Set {
+		value, err := p.withReferences(s, text.Reveal(), values)
+		if err != nil {
+			return nil, err
+		}
+		if all[key], err = value.AsTemplate(key); err != nil {
+			return nil, err
+		}
+	}
+	return refs.Seal(all)
 }
 
 func joinKeys[V any](m map[string]V) string { return strings.Join(slices.Sorted(maps.Keys(m)), ", ") }

@@ -2,10 +2,13 @@ package projects
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/datarefs"
 	"paas/services"
 	"paas/store/command"
 )
@@ -50,16 +53,42 @@ func (p *pass) links(s *service) (all []link, err error) {
 }
 
 // linkURL returns the value for the variable of a link to an app or a database.
-func (p *pass) linkURL(to *cluster.App, l cluster.Link) (cluster.Redacted, error) {
-	_, url, err := p.config.Databases.LinkURL(p.st, to, l.Host)
-	if err != nil || !l.Pool || !services.HasPool(p.st, to) {
-		return url, err
+func (p *pass) linkURL(s *service, l link) (datarefs.Value, error) {
+	if l.to.Service == nil {
+		return datarefs.Literal(cluster.Redacted("http://" + l.host)), nil
 	}
-	recipe, err := services.Find(to.Service.Kind)
+	refs, err := datarefs.NewResolver(p.Plane, p.st, p.app(s))
 	if err != nil {
-		return "", err
+		return datarefs.Value{}, err
 	}
-	return recipe.PooledURL(url, l.Host), nil
+	return refs.Reference(l.to, string(cluster.PartURL))
+}
+
+// followers returns the new values of the variables that were set by command, and refer to a database that the file
+// replaces with another. inFile has the variables that the file sets or removes.
+func (p *pass) followers(s *service, refs *datarefs.Resolver, have datarefs.Values, inFile []string) datarefs.Values {
+	app, all := p.app(s), datarefs.Values{}
+	links, _ := p.links(s) // wantedConfig has reported its error
+	for _, l := range links {
+		old, replaces := refs.Replaced(have, l.variable, l.to)
+		if l.variable == "" || !replaces {
+			continue
+		}
+		for key, value := range refs.Move(have, old.Host, l.host) {
+			additional := slices.ContainsFunc(value.Parts(), func(to cluster.LinkPart) bool { return to.Database != "" })
+			switch {
+			case slices.Contains(inFile, key), app.Config[key].Shared != 0:
+			case additional, slices.Contains(old.Variables(), key): // an apply creates no additional database
+			default:
+				all[key] = value
+			}
+		}
+		if names := strings.Join(old.Databases, ","); names != "" {
+			p.note(s, "x-paas.links", fmt.Sprintf("move them afterwards: paas link %s %s --databases %s --replace", app.Name, l.to.Name, names),
+				"the additional databases stay in %s", old.To)
+		}
+	}
+	return all
 }
 
 // defaultVariable returns the variable of a link for which the file names none; "" if the file sets that variable

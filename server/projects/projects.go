@@ -25,7 +25,6 @@ type Databases interface {
 	ScaleService(ctx context.Context, name cluster.AppName, in api.ScaleService) (*api.DeployResult, error)
 	ChangeStandby(ctx context.Context, name cluster.AppName, in api.ChangeStandby, report func(api.Progress)) (*api.DeployResult, error)
 	DraftService(ctx context.Context, in api.CreateService) (command.CreateService, command.CreateRelease, error)
-	LinkURL(st *cluster.State, to *cluster.App, host cluster.Hostname) (variable string, url cluster.Redacted, err error)
 }
 
 // Jobs starts the services that run once.

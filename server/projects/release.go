@@ -11,6 +11,7 @@ import (
 	"paas/api"
 	"paas/builder"
 	"paas/cluster"
+	"paas/server/datarefs"
 	"paas/server/releaseplan"
 	"paas/store/command"
 )
@@ -201,7 +202,11 @@ func (p *pass) compareImage(s *service, u *update) error {
 // updateConfig finds the variables to set, and those to remove because they have left the file.
 func (p *pass) updateConfig(s *service, values map[string]cluster.Redacted, u *update) error {
 	app := p.app(s)
-	have, err := p.UnsealStored(app.Key(), app.Config)
+	refs, err := datarefs.NewResolver(p.Plane, p.st, app)
+	if err != nil {
+		return err
+	}
+	have, err := refs.Read(app.Config)
 	if err != nil {
 		return err
 	}
@@ -209,6 +214,8 @@ func (p *pass) updateConfig(s *service, values map[string]cluster.Redacted, u *u
 	if err != nil {
 		return err
 	}
+	want = refs.Convert(want)
+	maps.Copy(want, refs.AlignUsers(want))
 	owned := app.Project.Owned.Keys
 	if current := p.current(s); current != nil && current.Declaration != nil {
 		owned = sorted(owned, current.Declaration.Keys)
@@ -217,19 +224,23 @@ func (p *pass) updateConfig(s *service, values map[string]cluster.Redacted, u *u
 		u.Declaration = new(*s.Declaration)
 		u.Declaration.Keys, u.Declaration.Mounts = slices.Sorted(maps.Keys(want)), p.owned(s, nil).Mounts
 	}
-	set := map[string]cluster.Redacted{}
-	for _, key := range sorted(owned, slices.Collect(maps.Keys(want))) {
+	keys := sorted(owned, slices.Collect(maps.Keys(want)))
+	set, marked := p.followers(s, refs, have, keys), map[string]cluster.Secret{}
+	for _, key := range keys {
 		old, had := have[key]
 		had = had && app.Config[key].Shared == 0
-		if value, wanted := want[key]; wanted && (!had || old != value) {
+		if value, wanted := want[key]; wanted && (!had || old.Text() != value.Text()) {
 			set[key] = value
+		} else if wanted && !slices.Equal(old.Parts(), value.Parts()) { // the same ciphertext causes no release of its own
+			marked[key] = refs.Mark(app.Config[key], value)
 		} else if had && !wanted {
 			u.UnsetConfig = append(u.UnsetConfig, key)
 		}
 	}
-	if u.SetConfig, err = p.Seal(app.Key(), set); err != nil {
+	if u.SetConfig, err = refs.Seal(set); err != nil {
 		return err
 	}
+	maps.Copy(u.SetConfig, marked)
 	return p.addShared(app, u)
 }
 
@@ -275,30 +286,34 @@ func (s *service) recordAll(changes []api.PlanChange) {
 }
 
 // wantedConfig returns the variables of the file and of its links. A link's URL is set once, because users edit it.
-func (p *pass) wantedConfig(s *service, values, have map[string]cluster.Redacted) (map[string]cluster.Redacted, error) {
-	want := map[string]cluster.Redacted{}
+func (p *pass) wantedConfig(s *service, values map[string]cluster.Redacted, have datarefs.Values) (datarefs.Values, error) {
+	want := datarefs.Values{}
 	var refusals []error
 	for _, key := range slices.Sorted(maps.Keys(s.Env)) {
 		old, had := have[key]
-		value, err := s.expand(s.Env[key].Reveal(), values, old, had)
+		value, err := s.expand(s.Env[key].Reveal(), values, old.Text(), had)
 		if refs := cluster.References(s.Env[key].Reveal()); had && s.usesUnset(refs) && s.Env[key].Reveal() != cluster.Reference(refs[0]) &&
-			old.Reveal() != cluster.ExpandReferences(s.Env[key].Reveal(), values) {
+			old.Text().Reveal() != cluster.ExpandReferences(s.Env[key].Reveal(), values) {
 			p.note(s, "environment."+key, "to update it, set its variables in .env, even to an empty value", "keeps its whole current value, because a variable in it is not set")
 		}
 		if err == nil {
 			err = releaseplan.CheckConfig(api.ChangeConfig{Set: map[string]cluster.Redacted{key: value}})
 		}
-		want[key], refusals = value, append(refusals, at("environment."+key, err))
+		if want[key] = old; err == nil && (!had || !s.usesUnset(cluster.References(s.Env[key].Reveal()))) {
+			want[key], err = p.withReferences(s, s.Env[key].Reveal(), values)
+		}
+		refusals = append(refusals, at("environment."+key, err))
 	}
 	links, err := p.links(s)
 	for _, l := range links {
 		existing, _ := p.app(s).LinkTo(l.to.Name)
 		old, had := have[l.variable]
-		elsewhere := strings.Contains(old.Reveal(), ".internal") && !strings.Contains(old.Reveal(), string(l.host)) // after an older version's rollback
+		url := old.Text().Reveal()
+		elsewhere := strings.Contains(url, ".internal") && !strings.Contains(url, string(l.host)) // after an older version's rollback
 		if had && existing.Variable == l.variable && !elsewhere {
 			want[l.variable] = old
 		} else if l.variable != "" && err == nil {
-			want[l.variable], err = p.linkURL(l.to, existing)
+			want[l.variable], err = p.linkURL(s, l)
 		}
 	}
 	return want, errors.Join(append(refusals, err)...)

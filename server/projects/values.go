@@ -2,15 +2,14 @@ package projects
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/datarefs"
 )
 
 // values returns the values of a service's variables. Those that are unset are empty.
@@ -56,22 +55,39 @@ func (p *pass) address(s *service, v api.ServiceVariable) (cluster.Redacted, err
 		}
 		return cluster.Redacted(host), nil
 	}
-	to, err := p.st.App(name)
-	if err != nil {
-		return "", err
+	value, err := p.databasePart(s, v)
+	return value.Text(), err
+}
+
+// databasePart returns the reference that a variable of api.VariableDatabase stands for. It bypasses a connection pool.
+func (p *pass) databasePart(s *service, v api.ServiceVariable) (datarefs.Value, error) {
+	to, missing := p.st.App(p.apps[v.Service])
+	refs, err := datarefs.NewResolver(p.Plane, p.st, p.app(s))
+	if err := cmp.Or(missing, err); err != nil {
+		return datarefs.Value{}, err
 	}
-	l, _ := p.app(s).LinkTo(name)
-	_, whole, err := p.config.Databases.LinkURL(p.st, to, l.Host)
-	if err != nil {
-		return "", err
+	direct := map[cluster.Part]cluster.Part{cluster.PartURL: cluster.PartDirectURL, cluster.PartPort: cluster.PartDirectPort}
+	return refs.Reference(to, cmp.Or(string(direct[cluster.Part(v.Part)]), v.Part))
+}
+
+// withReferences fills in the variables of a text, and keeps those of databases as references.
+func (p *pass) withReferences(s *service, text string, values map[string]cluster.Redacted) (datarefs.Value, error) {
+	literal := func(text string) datarefs.Value {
+		return datarefs.Literal(cluster.Redacted(cluster.ExpandReferences(text, values)))
 	}
-	u, err := url.Parse(whole.Reveal())
-	if err != nil {
-		return "", errors.New("parse the URL of a database") // the cause would quote the password
+	var all []datarefs.Value
+	for _, name := range cluster.References(text) {
+		if s.Variables[name].Kind != api.VariableDatabase || values[name] == "" || len(all) == 2*cluster.MaxLinkReferences {
+			continue
+		}
+		part, err := p.databasePart(s, s.Variables[name])
+		if err != nil {
+			return part, err
+		}
+		before, after, _ := strings.Cut(text, cluster.Reference(name))
+		all, text = append(all, literal(before), part), after
 	}
-	password, _ := u.User.Password()
-	return cluster.Redacted(map[string]string{"url": whole.Reveal(), "host": u.Hostname(), "port": u.Port(),
-		"user": u.User.Username(), "password": password, "name": strings.TrimPrefix(u.Path, "/")}[v.Part]), nil
+	return datarefs.Join(append(all, literal(text))...), nil
 }
 
 // expand fills in the variables of a value. If one is unset, it returns the current value, which must exist

@@ -99,6 +99,8 @@ type ChildSetup struct {
 	Inherited []string
 }
 
+func (c ConfigureChild) fieldLevel() int { return levelOfValues(c.Set) }
+
 func (c ConfigureChild) apply(d *cluster.Draft) (Outcome, error) {
 	app, err := liveApp(d, c.App)
 	if err != nil {

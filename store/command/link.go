@@ -22,9 +22,14 @@ type LinkApp struct {
 	Databases map[string]cluster.Secret `cbor:",omitempty"`
 	// Pool is cluster.Link.Pool.
 	Pool bool `cbor:",omitempty"`
+	// Followers has the new values of the other variables that refer to this link, or to the one that it replaces.
+	Followers map[string]cluster.Secret `cbor:",omitempty"`
 }
 
 func (c LinkApp) fieldLevel() int {
+	if len(c.Followers) > 0 || c.URL.Links != nil || hasLinkReferences(c.Databases) {
+		return cluster.LevelOrigins
+	}
 	if c.Pool {
 		return cluster.LevelPools
 	}
@@ -64,15 +69,17 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 		config.Unset = []string{link.Variable}
 	}
 	link = withoutVariables(link, config.Set)
-	link.Variable, link.Pool = c.Variable, c.Pool
+	link.Variable, link.Pool, link.Retired = c.Variable, c.Pool, false
 	link.Databases = slices.Sorted(slices.Values(slices.Concat(link.Databases, added)))
 	if err := cluster.ValidateLinkedDatabases(link.Databases); err != nil {
 		return Outcome{}, err
 	}
 	others := withoutLink(app.Links, c.To)
-	for i := range others {
-		others[i] = withoutVariables(others[i], config.Set)
+	for i, other := range others {
+		others[i] = withoutVariables(other, config.Set)
+		others[i].Retired = other.Retired || other.Variable == c.Variable && retiresLinks(d)
 	}
+	maps.Copy(config.Set, c.Followers)
 	if app.Links = append(others, link); !exists {
 		app.NextLink = (link.Number + 1) % cluster.LinkNumbers
 	}
@@ -85,6 +92,19 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	recordRelink(d, out.Deployment, &before, link)
 	return out, err
+}
+
+func retiresLinks(d *cluster.Draft) bool {
+	return d.State().Settings().FeatureLevel >= cluster.LevelOrigins
+}
+
+func hasLinkReferences(config map[string]cluster.Secret) bool {
+	for _, value := range config { // any of them: order does not matter
+		if value.Links != nil {
+			return true
+		}
+	}
+	return false
 }
 
 // recordRelink prepares the deployment that sets the variables of link for its failure. before is the app without that
@@ -116,6 +136,7 @@ func revertConfig(app *cluster.App, serves *cluster.Release, x *cluster.Deployme
 		for _, was := range x.Relink.Before {
 			if was.Host == l.Host {
 				app.Links[i].Variable, app.Links[i].Databases, app.Links[i].Pool = was.Variable, was.Databases, was.Pool
+				app.Links[i].Retired = was.Retired
 			}
 		}
 	}
@@ -196,6 +217,15 @@ func withoutVariables(l cluster.Link, taken map[string]cluster.Secret) cluster.L
 type UnlinkApp struct {
 	By
 	App, To cluster.AppName
+	// Keep lists variables of the link that stay, because a user has given them another address.
+	Keep []string `cbor:",omitempty"`
+}
+
+func (c UnlinkApp) fieldLevel() int {
+	if len(c.Keep) > 0 {
+		return cluster.LevelOrigins
+	}
+	return 0
 }
 
 func (c UnlinkApp) apply(d *cluster.Draft) (Outcome, error) {
@@ -211,12 +241,12 @@ func (c UnlinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	app.Links = withoutLink(app.Links, c.To)
 	text := sentence(d, "link.removed", c.App, c.To)
 	if to, err := d.State().App(c.To); err == nil && app.SameProject(to) && !app.ProjectLink(link, to) {
-		app.Links = append(app.Links, cluster.Link{To: link.To, Host: link.Host, Number: link.Number})
+		app.Links = append(app.Links, cluster.Link{To: link.To, Host: link.Host, Number: link.Number, Retired: retiresLinks(d)})
 		text = fmt.Sprintf("the link from %s to %s no longer sets variables", c.App, c.To)
 	}
 	d.PutApp(app)
 	c.event(d, cluster.Event{Action: "link.removed", App: c.App, Target: string(c.To), Text: text})
-	unset := app.VariablesOf(link)
+	unset := slices.DeleteFunc(app.VariablesOf(link), func(key string) bool { return slices.Contains(c.Keep, key) })
 	if len(unset) == 0 {
 		return Outcome{}, nil
 	}

@@ -117,6 +117,7 @@ func (c JoinProject) link(d *cluster.Draft, app *cluster.App) error {
 		if err := cluster.ValidateConfigKey(variable); err != nil {
 			return err
 		}
+		app.Links[i].Retired = false
 		c.event(d, cluster.Event{Action: "link.created", App: c.App, Target: string(l.To),
 			Text: fmt.Sprintf("%s linked to %s at %s", c.App, l.To, l.Host)})
 	}

@@ -141,6 +141,9 @@ func (c ShareConfig) apply(d *cluster.Draft) (out Outcome, err error) {
 
 // levelOfValues returns the feature level that the attributes of variables need, or 0.
 func levelOfValues(config map[string]cluster.Secret) int {
+	if hasLinkReferences(config) {
+		return cluster.LevelOrigins
+	}
 	for _, value := range config { // any of them: order does not matter
 		if value.Shared != 0 || value.Refers != nil {
 			return cluster.LevelEnvironments

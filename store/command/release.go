@@ -57,6 +57,9 @@ type CreateRelease struct {
 }
 
 func (c CreateRelease) fieldLevel() int {
+	if hasLinkReferences(c.SetConfig) {
+		return cluster.LevelOrigins
+	}
 	if r := c.Rollout; r.Rehearse || r.RehearseMaxLock != 0 || r.RehearseOutbound {
 		return cluster.LevelRehearsals
 	}

@@ -15,7 +15,14 @@ var (
 )
 
 // addedSinceFormat4 tells for each newer field why a server below level 6 never meets it.
-var addedSinceFormat4 = map[string]string{}
+var addedSinceFormat4 = map[string]string{
+	"cluster.Secret.Links":         "a value with references needs level 6",
+	"cluster.Link.retired":         "it is set from level 6 on",
+	"cluster.App.successor":        "it is set from level 6 on",
+	"command.LinkApp.Followers":    "it needs level 6",
+	"command.UnlinkApp.Keep":       "it needs level 6",
+	"command.RenewedValue.Release": "it needs level 6",
+}
 
 func TestReleasedCommandsOfFormat4KeepTheirNumbersAndLevels(t *testing.T) {
 	checkReleasedNumbers(t, format4Commands, 5)

@@ -29,7 +29,7 @@ type Rollback struct {
 
 func (c Rollback) fieldLevel() int {
 	if c.Fix != nil {
-		return cluster.LevelBuildSettings
+		return max(cluster.LevelBuildSettings, levelOfValues(c.Fix.Set))
 	}
 	if len(c.Keep) > 0 || c.MovesData {
 		return cluster.LevelDataOwners
@@ -76,7 +76,7 @@ func (c Rollback) Relinked(s *cluster.State, app cluster.App) (_ cluster.App, li
 		if i >= 0 && !taken && len(app.VariablesOf(tried)) == 0 {
 			app.Links = slices.Clone(app.Links)
 			link = &app.Links[i]
-			link.Variable, link.Databases, link.Pool = tried.Variable, tried.Databases, tried.Pool
+			link.Variable, link.Databases, link.Pool, link.Retired = tried.Variable, tried.Databases, tried.Pool, false
 		}
 	}
 	return app, link

@@ -14,11 +14,13 @@ type RenewedValue struct {
 	App      cluster.AppName
 	Key      string
 	Old, New cluster.Secret
+	// Release limits the change to one release unless it is 0. A user name may belong to another database in the others.
+	Release cluster.ReleaseVersion `cbor:",omitempty"`
 }
 
 func (v RenewedValue) replace(d *cluster.Draft) {
 	for found := range d.State().Releases(v.App) {
-		if had, set := found.Config[v.Key]; set && bytes.Equal(had.Box, v.Old.Box) {
+		if had, set := found.Config[v.Key]; set && bytes.Equal(had.Box, v.Old.Box) && (v.Release == 0 || v.Release == found.Version) {
 			r := *found
 			r.Config = cluster.CloneConfig(r.Config)
 			r.Config[v.Key] = v.New
@@ -36,6 +38,15 @@ type SetLogins struct {
 	Renewed []RenewedValue
 }
 
+func (c SetLogins) fieldLevel() int {
+	for _, v := range c.Renewed {
+		if v.Release != 0 || v.New.Links != nil {
+			return cluster.LevelOrigins
+		}
+	}
+	return 0
+}
+
 func (c SetLogins) apply(d *cluster.Draft) (Outcome, error) {
 	app, err := liveService(d, c.App)
 	if err != nil {
@@ -49,7 +60,7 @@ func (c SetLogins) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, cluster.Invalid("service", "a database must have 1 or 2 logins, not %d", len(c.Logins))
 	}
 	for _, v := range c.Renewed {
-		if user, err := d.State().App(v.App); err == nil && bytes.Equal(user.Config[v.Key].Box, v.Old.Box) {
+		if user, err := d.State().App(v.App); err == nil && v.Release == 0 && bytes.Equal(user.Config[v.Key].Box, v.Old.Box) {
 			return Outcome{}, cluster.Conflict("service", "the old password is still valid").
 				Because("%s is using it again in %s", v.App, v.Key).
 				WithHint("try again: paas databases rotate " + string(c.App))
@@ -266,6 +277,11 @@ func (c MoveUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 	serves := was.Serves != c.Switch
 	app.Upgrade = &cluster.Upgrade{Other: other.Name, Serves: serves, Phase: c.To, Since: c.At}
 	other.Upgrade = &cluster.Upgrade{Other: app.Name, Serves: !serves, Phase: c.To, Since: c.At}
+	if c.To == cluster.UpgradeEnding && d.State().Settings().FeatureLevel >= cluster.LevelOrigins {
+		if app.Successor, other.Successor = "", app.Identity(); !serves {
+			app.Successor, other.Successor = other.Identity(), ""
+		}
+	}
 	d.PutApp(app)
 	d.PutApp(other)
 	if c.Switch {
