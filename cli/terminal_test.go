@@ -118,3 +118,17 @@ func TestRunPassesTheTerminalThrough(t *testing.T) {
 		t.Errorf("the terminal was left changed: %v", err)
 	}
 }
+
+func TestAVolumeImportAsksInATerminal(t *testing.T) {
+	t.Setenv("CI", "")
+	master, slave := openPTY(t)
+	cmd := startOn(t, slave, serveFake(t).URL, "volumes", "import", "data", "terminal_test.go", "-a", "blog")
+	_ = slave.Close() // the output then ends with the program
+	if _, err := master.WriteString("n\n"); err != nil {
+		t.Fatal(err)
+	}
+	text, _ := bufio.NewReader(master).ReadString(0)
+	if cmd.Wait() == nil || !strings.Contains(text, "Replace the files of volume data") || !strings.Contains(text, "Nothing was changed") {
+		t.Errorf("got %q", text)
+	}
+}

@@ -50,3 +50,17 @@ func TestARollbackKeepsALaterVolumeReadOnly(t *testing.T) {
 		}
 	})
 }
+
+func TestARollbackCanKeepTheVariables(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.apply("services: {web: {image: 'x:1', command: 'ok $SERVICE_PASSWORD_A', environment: {KEY: leaked, GONE: a}}}")
+		needed := "SERVICE_PASSWORD_A=" + h.configOf("shop-web")["SERVICE_PASSWORD_A"]
+		h.apply("services: {web: {image: 'x:2', command: ok, environment: {KEY: rotated, NEW: b}}}")
+		h.change(h.client.Rollback(t.Context(), "shop-web", api.Rollback{KeepConfig: true}))
+		h.wantConfig("shop-web", "KEY=rotated", "NEW=b", "-GONE", needed)
+		if image := h.currentRelease("shop-web").Prebuilt; image != "x:1" {
+			t.Errorf("the image is %s", image)
+		}
+	})
+}

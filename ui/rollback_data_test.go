@@ -30,9 +30,10 @@ func TestADataRollbackOffersAChoiceOfDatabases(t *testing.T) {
 	fake.Data = &apitest.Data{Apps: []apitest.App{app, db}}
 	site := siteFor(t, apitest.Services(fake), deploys.Register)
 	for query, want := range map[string]string{
-		"":                           `type="checkbox" name="database" value="db"`,
-		"choose=1&before=v3":         `name="before" value="v3"`,
-		"database=db&database=queue": `name="database" value="db queue"`,
+		"":                            `type="checkbox" name="database" value="db"`,
+		"choose=1&before=v3":          `name="before" value="v3"`,
+		"database=db&keep_config=yes": `name="keep_config" value="yes"`,
+		"database=db&database=queue":  `name="database" value="db queue"`,
 	} {
 		w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/apps/blog/releases/v1/back/data?"+query, nil)
 		r.AddCookie(&http.Cookie{Name: site.CookieName(r), Value: "session"})

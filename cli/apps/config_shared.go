@@ -56,6 +56,11 @@ func printKeys(o *display.Output, keys []api.ConfigKey) {
 		rows = append(rows, []string{k.Key, cluster.Redacted("").String(), display.VersionText(k.Since), origin}[:len(head)])
 	}
 	o.Table(head, rows)
+	for _, k := range keys {
+		if k.Links != nil && o.OutTTY {
+			o.Notef("%s follows %s.\n", k.Key, strings.Join(k.Links, ", "))
+		}
+	}
 }
 
 // splitTemplates turns each KEY:=VALUE into KEY=VALUE, and returns those keys.

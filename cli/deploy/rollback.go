@@ -22,6 +22,7 @@ func RollbackVerb() *command.Verb {
 		Needs: command.NeedsApp, Changes: true,
 		Flags: append(rollbackWaitFlags(),
 			&cli.StringFlag{Name: "confirm", Usage: "`APP`: confirm --with-data, or a move to another database or volume"},
+			&cli.BoolFlag{Name: "keep-config", Usage: "keep the current environment variables, such as a rotated key"},
 			&cli.BoolFlag{Name: "with-data", Usage: "also return the app's databases to the moment before the migration"},
 			&cli.StringFlag{Name: "before", Usage: "`VERSION`: with --with-data, take the data from before this release"},
 			&cli.StringSliceFlag{Name: "database", Usage: "`NAME`: with --with-data, roll back only this database; repeatable"},
@@ -38,7 +39,7 @@ func RollbackVerb() *command.Verb {
 			"defaults to the release before the latest new code that ran a release command. The newer data is\n" +
 			"kept, and the printed command brings it back.",
 		Examples: []string{"paas rollback", "paas rollback v7 --yes", "paas rollback v8 --again --memory 512M",
-			"paas rollback --with-data --dry-run"}}
+			"paas rollback v7 --keep-config", "paas rollback --with-data --dry-run"}}
 }
 
 func rollbackWaitFlags() []cli.Flag {
@@ -64,7 +65,7 @@ func rollback(ctx context.Context, in *command.Invocation) error {
 	} else if in.Bool("with-data") {
 		return rollBackWithData(ctx, in, to)
 	}
-	request := api.Rollback{To: to, Again: in.Bool("again")}
+	request := api.Rollback{To: to, Again: in.Bool("again"), KeepConfig: in.Bool("keep-config")}
 	if err := readFix(in, &request); err != nil {
 		return err
 	}
@@ -115,7 +116,11 @@ func confirmRollback(ctx context.Context, in *command.Invocation, request api.Ro
 	if request.MoveData = len(p.Moves) > 0; request.MoveData {
 		err = in.ConfirmName(ctx, string(in.App), api.DescribeMoves(p.Moves))
 	} else if !request.Again {
-		err = in.Confirm(ctx, fmt.Sprintf("Return %s to %s? Code and config are rolled back; data is not changed.", in.App, request.To))
+		what := "Code and config are rolled back; data is not changed."
+		if request.KeepConfig {
+			what = "The code is rolled back; variables and data are not changed."
+		}
+		err = in.Confirm(ctx, fmt.Sprintf("Return %s to %s? %s", in.App, request.To, what))
 	}
 	return request, err
 }

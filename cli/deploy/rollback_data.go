@@ -27,7 +27,7 @@ func checkDataFlags(in *command.Invocation) error {
 }
 
 func rollBackWithData(ctx context.Context, in *command.Invocation, to cluster.ReleaseVersion) (err error) {
-	request := api.DataRollback{To: to}
+	request := api.DataRollback{To: to, KeepConfig: in.Bool("keep-config")}
 	if in.IsSet("before") {
 		if request.Before, err = cluster.ParseReleaseVersion(in.String("before")); err != nil {
 			return err

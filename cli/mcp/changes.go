@@ -90,12 +90,13 @@ func contains(dir, path string) bool {
 
 type rollbackArguments struct {
 	inApp
-	Release uint32 `json:"release,omitempty" jsonschema:"default: the last good release before the current one"`
+	Release    uint32 `json:"release,omitempty" jsonschema:"default: the last good release before the current one"`
+	KeepConfig bool   `json:"keep_config,omitempty" jsonschema:"keep the current variables"`
 }
 
 func (s *server) rollback(ctx context.Context, in rollbackArguments) (any, error) {
 	return s.release(ctx, in.inApp, func(ctx context.Context, app cluster.AppName) (*api.DeployResult, error) {
-		return s.client.Rollback(ctx, app, api.Rollback{To: cluster.ReleaseVersion(in.Release)})
+		return s.client.Rollback(ctx, app, api.Rollback{To: cluster.ReleaseVersion(in.Release), KeepConfig: in.KeepConfig})
 	})
 }
 

@@ -20,10 +20,11 @@ func cloneVerb() *command.Verb {
 	return &command.Verb{Name: "clone", Args: "NAME ENVIRONMENT", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer,
 		Summary: "create an environment, such as staging, that shares nothing with the project", Run: cloneProject,
 		About: "Shows a plan and asks. The clone runs the project's current images with one replica each, and has its own\n" +
-			"databases, volumes, secrets and domains. Its scheduled jobs are paused. It gets only the variables that\n" +
-			"--inherit names, and those that point to the project's own services. After a failure, run it again.",
+			"databases, volumes, secrets and domains. Its scheduled jobs are paused. It gets only the variables and\n" +
+			"files that --inherit names, and those that point to the project's own services. After a failure,\n" +
+			"run it again.",
 		Flags: []cli.Flag{command.YesFlag(), planOnlyFlag(),
-			&cli.StringSliceFlag{Name: "inherit", Usage: "`NAME`: a variable, generated secret or file to copy; * matches any part of a variable's name; repeatable"},
+			&cli.StringSliceFlag{Name: "inherit", Usage: "`NAME`: a variable, generated secret, file or directory to copy; * matches any part of a variable's name; repeatable"},
 			&cli.BoolFlag{Name: "copy-data", Usage: "fill the databases and volumes from their latest backups"}},
 		Examples: []string{"paas projects clone shop staging", "paas projects clone shop staging --inherit SENTRY_DSN --copy-data"}}
 }

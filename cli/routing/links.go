@@ -25,6 +25,8 @@ func LinkVerb() *command.Verb {
 			"For each NAME, --databases creates the database app_NAME in any kind but Valkey, and sets\n" +
 			"NAME_DATABASE_URL. Rails 8 needs cache, queue and cable. paas unlink keeps their data.\n" +
 			"On an existing link, --databases sets only the missing variables, unless you add --replace.\n\n" +
+			"If --replace takes the variable from a database of the same kind, the app's other variables that refer\n" +
+			"to that database move too, and so do its additional databases.\n\n" +
 			"Java apps also get JDBC_DATABASE_URL, _USERNAME and _PASSWORD, and the same for SPRING_DATASOURCE,\n" +
 			"except for a group of which they set a variable themselves. JDBC_SOURCE names the variable that\n" +
 			"these are derived from: set it to DATABASE_URL for a Dockerfile, or to off. For .NET, convert\n" +
@@ -45,7 +47,7 @@ func UnlinkVerb() *command.Verb {
 		About: "The app is first deployed without the variable; if that fails, the link is kept. With --now or\n" +
 			"--detach, new connections are refused almost immediately. Open connections last until their\n" +
 			"containers stop.",
-		Flags: command.WaitFlags(append(command.AppFlags(),
+		Flags: command.WaitFlags(append(command.AppFlags(), command.DryRunFlag(),
 			&cli.BoolFlag{Name: "now", Usage: "remove the link without waiting for the deployment"})...),
 		Examples: []string{"paas unlink blog db"}}
 }
@@ -105,20 +107,37 @@ func linkApp(ctx context.Context, in *command.Invocation) error {
 	for _, text := range app.Warnings {
 		in.Out.Warnf("%s", text)
 	}
-	where := "the URL is in " + link.Variable
+	where := "the URL is in " + cmp.Or(link.Variable, "no variable")
 	if len(link.Databases) > 0 {
 		where = "the URLs are in " + strings.Join(app.VariablesOf(link), ", ")
 	}
 	if link.Pool {
 		where += "; connections go through the pool"
 	}
-	return finishLink(ctx, in, res, string(in.App)+" can reach "+string(to)+" at "+string(link.Host)+"; "+where)
+	err = finishLink(ctx, in, res, string(in.App)+" can reach "+string(to)+" at "+string(link.Host)+"; "+where)
+	if app.Current == 0 && cluster.KindOf(err) == cluster.KindRolloutFailed {
+		return reportFailedRetry(in, res, err)
+	}
+	return err
+}
+
+// reportFailedRetry ends a link that has retried the app's first release in vain. The link and its variable stay, so the
+// command has succeeded, and a script can go on to link the next database.
+func reportFailedRetry(in *command.Invocation, res *api.DeployResult, failure error) error {
+	in.Out.Warnf("the link is set, but %s still does not start: %v", in.App, failure)
+	if in.Out.JSON && !in.JSONStream() {
+		return in.Out.Object(res)
+	}
+	return nil
 }
 
 func unlinkApp(ctx context.Context, in *command.Invocation) error {
 	to, err := linkEnds(ctx, in)
 	if err != nil {
 		return err
+	}
+	if in.Bool("dry-run") {
+		return in.DryRun(ctx, api.PreviewRequest{Unlink: to})
 	}
 	if !in.Bool("now") && !in.Bool("detach") {
 		if err := releaseWithout(ctx, in, to); err != nil {
@@ -130,8 +149,11 @@ func unlinkApp(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	text := string(in.App) + " unlinked from " + string(to)
-	if app, err := in.Client.App(ctx, in.App); err == nil && app.Project != nil { // the link has changed either way
-		if _, kept := app.LinkTo(to); kept {
+	if app, err := in.Client.App(ctx, in.App); err == nil { // the link has changed either way
+		for _, warning := range app.Warnings {
+			in.Out.Warnf("%s", warning)
+		}
+		if _, kept := app.LinkTo(to); kept && app.Project != nil {
 			text = fmt.Sprintf("variables removed; %s still reaches %s, because both are in project %s", in.App, to, app.Project.Name)
 		}
 	}

@@ -71,8 +71,8 @@ func serviceAdminVerbs() []*command.Verb {
 				"paas databases upgrade db --switch", "paas databases upgrade db --extensions pgvector"}},
 		{Name: "rotate", Summary: "rotate the password and update linked apps", Args: "NAME", Takes: command.One,
 			Needs: command.NeedsServer, Changes: true, Run: onService(rotatePassword),
-			About: "Linked apps are released with the new password in their URLs, and then the old one is revoked. If a\n" +
-				"Compose service has the password in a file or outside a URL, the command stops while both are valid.\n" +
+			About: "Linked apps are released with the new login in their variables, and then the old one is revoked. If a\n" +
+				"Compose service has the password in a file, the command stops while both are valid.\n" +
 				"Run paas apply, and rotate again. The files of earlier releases keep the old password.",
 			Flags: command.TaskFlags(), Examples: []string{"paas databases rotate db"}},
 		{Name: "queries", Summary: "show the slowest queries", Args: "NAME", Takes: command.One,

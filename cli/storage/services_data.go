@@ -94,6 +94,9 @@ func exportService(ctx context.Context, in *command.Invocation, s service) error
 	if err != nil {
 		return err
 	}
+	for _, text := range s.Warnings {
+		in.Out.Warnf("%s", text)
+	}
 	name, request := in.Arg(1), s.exec(services.Dump, database)
 	if name == "-" {
 		return transferData(ctx, in, request, strings.NewReader(""), in.Out.Out, "the dump is incomplete")

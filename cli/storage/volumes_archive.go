@@ -27,8 +27,8 @@ func volumeArchiveVerbs() []*command.Verb {
 			Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: importVolume,
 			About: "FILE is a tar, optionally gzipped. Use - to read stdin. The app keeps running during the upload,\n" +
 				"and then restarts with the new files. The old data is kept in another volume, and a failed import\n" +
-				"changes nothing.",
-			Flags:    command.TaskFlags(),
+				"changes nothing. In a terminal, the command asks first.",
+			Flags:    append(command.TaskFlags(), command.YesFlag()),
 			Examples: []string{"paas volumes import data uploads.tar.gz", "tar -C uploads -c . | paas volumes import data -"}},
 		{Name: "export", Summary: "export a volume's files to a new tar", Args: "NAME [FILE]",
 			Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, Run: exportVolume,
@@ -46,6 +46,12 @@ func importVolume(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	defer archive.Close()
+	if in.MayAsk() && in.Arg(1) != "-" { // scripts need no --yes, because the old files are kept
+		question := fmt.Sprintf("Replace the files of volume %s, and restart %s? The old files are kept.", format.OneLine(in.Arg(0)), in.App)
+		if err := in.Confirm(ctx, question); err != nil {
+			return err
+		}
+	}
 	return in.Task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
 		err := in.Client.ImportVolume(ctx, in.App, cluster.VolumeName(in.Arg(0)), archive, report)
 		if e, ok := errors.AsType[*cluster.Error](err); ok && e.Code == "broken" {

@@ -59,7 +59,7 @@ func (m *Manager) plan(ctx context.Context, name cluster.AppName, in api.DataRol
 	if p.begin.To, p.change, err = p.history.choose(in.To, in.Before); err != nil {
 		return nil, err
 	}
-	if err := p.planCode(ctx); err != nil {
+	if err := p.planCode(ctx, in); err != nil {
 		return nil, err
 	}
 	if err := p.planData(ctx, in.Databases); err != nil {
@@ -109,11 +109,11 @@ func (p *plan) id(st *cluster.State) string {
 }
 
 // planCode starts from the preview of a plain rollback.
-func (p *plan) planCode(ctx context.Context) (err error) {
+func (p *plan) planCode(ctx context.Context, in api.DataRollback) (err error) {
 	name, to := p.app.Name, p.begin.To
 	code := &api.Preview{App: name}
 	if to != p.app.Current {
-		if code, err = p.previews.Preview(ctx, name, api.PreviewRequest{Rollback: &api.Rollback{To: to}}); err != nil {
+		if code, err = p.previews.Preview(ctx, name, api.PreviewRequest{Rollback: &api.Rollback{To: to, KeepConfig: in.KeepConfig}}); err != nil {
 			return err
 		}
 	}

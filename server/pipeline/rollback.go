@@ -32,7 +32,11 @@ func (s *service) planRollback(
 	if err != nil {
 		return nil, change, err
 	}
-	kept, err := refs.Kept(old)
+	keep := refs.Kept
+	if in.KeepConfig {
+		keep = refs.KeptConfig
+	}
+	kept, err := keep(old)
 	if err != nil {
 		return nil, change, err
 	}
@@ -104,7 +108,7 @@ func (s *service) Rollback(ctx context.Context, name cluster.AppName, in api.Rol
 	return s.Change(ctx, name, "a rollback", func(st *cluster.State, app *cluster.App) (command.Command, error) {
 		p, change, err := s.planRollback(ctx, st, app, in)
 		if err == nil && change.MovesData && !in.MoveData {
-			again := map[bool]string{true: " --again"}[in.Again]
+			again := map[bool]string{true: " --again"}[in.Again] + map[bool]string{true: " --keep-config"}[in.KeepConfig]
 			return nil, datarefs.Unconfirmed(p.Moves, fmt.Sprintf("paas rollback %s -a %s --confirm %[2]s", change.To, name)+again)
 		}
 		return change, err

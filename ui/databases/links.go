@@ -84,10 +84,14 @@ func askUnlink(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	to := v.Request.PathValue("to")
-	return web.Confirm(v.AppView(a, "", "Unlink", "/databases"), &web.Confirmation{Question: fmt.Sprintf("Unlink %s from %s?", a.Name, to),
-		Text:   []string{"The app can no longer connect to it, and restarts without the link's variable. No data is deleted."},
-		Action: v.Request.URL.EscapedPath(), Button: "Unlink", Keep: "Cancel", Back: v.AppPath("/databases"), Risky: true},
-		fmt.Sprintf("paas unlink %s %s", a.Name, to)), nil
+	preview, err := v.API.Preview(ctx, a.Name, api.PreviewRequest{Unlink: cluster.AppName(to)})
+	if err != nil {
+		return nil, err
+	}
+	c := &web.Confirmation{Question: fmt.Sprintf("Unlink %s from %s?", a.Name, to), Text: []string{"No data is deleted."},
+		Action: v.Request.URL.EscapedPath(), Button: "Unlink", Keep: "Cancel", Back: v.AppPath("/databases"), Risky: true}
+	c.ShowPreview(preview)
+	return web.Confirm(v.AppView(a, "", "Unlink", "/databases"), c, fmt.Sprintf("paas unlink %s %s", a.Name, to)), nil
 }
 
 func unlink(ctx context.Context, v *web.Visit) (string, error) {

@@ -39,11 +39,12 @@ func askRollback(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
+	keep := keepsConfig(v)
 	var preview *api.Preview
 	var all []cluster.Release
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) {
-		preview, err = v.API.Preview(ctx, a.Name, api.PreviewRequest{Rollback: &api.Rollback{To: to}})
+		preview, err = v.API.Preview(ctx, a.Name, api.PreviewRequest{Rollback: &api.Rollback{To: to, KeepConfig: keep}})
 		return err
 	})
 	g.Go(func() (err error) { all, err = v.API.Releases(ctx, a.Name, releasesAll); return err })
@@ -57,7 +58,28 @@ func askRollback(ctx context.Context, v *web.Visit) (*web.View, error) {
 		Changes: []web.Changes{revertedCommits(a.Current, to, all)}}
 	c.ShowPreview(preview)
 	offerDataRollback(v, c, a, to, all)
-	return web.Confirm(v.AppView(a, "", "Rollback", "/deploys"), c, fmt.Sprintf("paas rollback %s -a %s", to, a.Name)), nil
+	offerKeepConfig(v, c, preview)
+	line := fmt.Sprintf("paas rollback %s -a %s", to, a.Name)
+	if keep {
+		line += " --keep-config"
+	}
+	return web.Confirm(v.AppView(a, "", "Rollback", "/deploys"), c, line), nil
+}
+
+func keepsConfig(v *web.Visit) bool { return v.Request.FormValue("keep_config") != "" }
+
+// offerKeepConfig lets the user choose whether a rollback that would change variables keeps them.
+func offerKeepConfig(v *web.Visit, c *web.Confirmation, p *api.Preview) {
+	query := v.Request.URL.Query()
+	if keepsConfig(v) {
+		query.Del("keep_config")
+		c.Fields = cluster.CloneConfig(c.Fields)
+		c.Fields["keep_config"] = "yes"
+		c.Variant = &web.Link{Name: "Roll back the variables too", Address: c.Action + "?" + query.Encode()}
+	} else if slices.ContainsFunc(p.Changes, func(change api.PlanChange) bool { return change.Subject == "env" }) {
+		query.Set("keep_config", "yes")
+		c.Variant = &web.Link{Name: "Keep the current variables", Address: c.Action + "?" + query.Encode()}
+	}
 }
 
 // revertedCommits lists the commits that went live after release to. all has the newest release first.
@@ -81,7 +103,7 @@ func rollBack(ctx context.Context, v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	res, err := v.API.Rollback(ctx, app, api.Rollback{To: to, MoveData: v.Form().Checked("move_data")})
+	res, err := v.API.Rollback(ctx, app, api.Rollback{To: to, MoveData: v.Form().Checked("move_data"), KeepConfig: keepsConfig(v)})
 	if err != nil {
 		return "", err
 	}

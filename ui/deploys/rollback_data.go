@@ -11,8 +11,9 @@ import (
 	"paas/ui/web"
 )
 
-// dataRollbackIn reads the release from the path, and the optional fields before and database.
+// dataRollbackIn reads the release from the path, and the optional fields before, database and keep_config.
 func dataRollbackIn(v *web.Visit) (in api.DataRollback, err error) {
+	in.KeepConfig = keepsConfig(v)
 	in.To, err = releaseOf(v.Request.PathValue("release"))
 	if before := v.Request.FormValue("before"); err == nil && before != "" {
 		in.Before, err = releaseOf(before)
@@ -80,6 +81,7 @@ func askDataRollback(ctx context.Context, v *web.Visit) (*web.View, error) {
 		c.Other = &web.Link{Name: "Choose databases…", Address: c.Action + "?choose=1&before=" + p.Data.Before.String()}
 	}
 	c.ShowPreview(p)
+	offerKeepConfig(v, c, p)
 	return web.Confirm(v.AppView(a, "", "Rollback", "/deploys"), c, in.Command(a.Name)), nil
 }
 

@@ -74,7 +74,9 @@ type Confirmation struct {
 	Again string
 	// Other leads to another way to make the change; nil offers none.
 	Other *Link
-	Risky bool
+	// Variant leads to the same page with an option turned on or off; nil offers none.
+	Variant *Link
+	Risky   bool
 	// MovesData adds the checkbox move_data, which the user must select.
 	MovesData bool
 }
