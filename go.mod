@@ -2,6 +2,8 @@ module paas
 
 go 1.26.8
 
+toolchain go1.26.12
+
 require (
 	filippo.io/age v1.3.2
 	github.com/BurntSushi/toml v1.6.0

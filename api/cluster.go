@@ -26,6 +26,8 @@ type ClusterStatus struct {
 	Leader  string            `json:"leader"` // node name
 	Index   uint64            `json:"index"`
 	Servers int               `json:"servers"`
+	// GoVersion is the version of Go that built the responding server.
+	GoVersion string `json:"go_version,omitempty"`
 	// Members are the servers one by one, by name.
 	Members   []ServerStatus `json:"members"`
 	Nodes     int            `json:"nodes"`

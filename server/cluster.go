@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"runtime"
 	"slices"
 
 	"paas/api"
@@ -31,7 +32,7 @@ func (s *clusterService) Status(ctx context.Context) (*api.ClusterStatus, error)
 		return nil, err
 	}
 	set, ports := st.Settings(), s.WebPorts()
-	out := &api.ClusterStatus{ID: set.ID, Domain: set.Domain, Version: s.cfg.Version, Index: st.Index(),
+	out := &api.ClusterStatus{ID: set.ID, Domain: set.Domain, Version: s.cfg.Version, GoVersion: runtime.Version(), Index: st.Index(),
 		HTTPPort: ports.HTTP, HTTPSPort: ports.HTTPS, PlainLoopback: ports.PlainLoopback, EdgeCA: set.EdgeCACertificate}
 	if id, ok := s.Store.Leader(); ok {
 		out.Leader = control.NodeName(st, id)

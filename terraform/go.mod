@@ -2,6 +2,8 @@ module paas/terraform
 
 go 1.26.8
 
+toolchain go1.26.12
+
 require (
 	github.com/hashicorp/terraform-plugin-framework v1.19.0
 	paas v0.0.0

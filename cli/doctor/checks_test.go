@@ -25,6 +25,7 @@ import (
 	"paas/cli/host"
 	"paas/cli/routing"
 	"paas/cluster"
+	"paas/identity/release/version"
 	"paas/scripts/fixture"
 )
 
@@ -270,5 +271,16 @@ func TestPlainBuildsAreReported(t *testing.T) {
 	}
 	if all := judgeBuild(false, true); len(all) != 2 || !strings.Contains(all[0].Text, "static file server") {
 		t.Errorf("a plain build: %+v", all)
+	}
+}
+
+func TestAnOutdatedToolchainIsAWarning(t *testing.T) {
+	if found := judgeToolchain("the server", "go1.26.8"); len(found) != 1 || found[0].State != "warning" {
+		t.Errorf("got %+v", found)
+	}
+	for _, v := range []string{version.Toolchain, ""} {
+		if found := judgeToolchain("the server", v); found != nil {
+			t.Errorf("%q: got %+v", v, found)
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +20,7 @@ import (
 	"paas/cli/service"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/identity/release/version"
 )
 
 // Verb returns the command "paas doctor".
@@ -73,7 +75,7 @@ func examine(ctx context.Context, in *command.Invocation) ([]display.Finding, er
 	if err != nil {
 		return nil, err
 	}
-	all := checkHost(ctx, dir)
+	all := append(checkHost(ctx, dir), judgeToolchain("this paas", runtime.Version())...)
 	clock := readClock("/", time.Now())
 	certs := readNodeCertificate(dir)
 	t, f := checkContext(in)
@@ -151,6 +153,7 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 		out = append(out, display.Warning("version", "install the same version on both",
 			"the CLI is %s, the server is %s", in.Version, s.Version))
 	}
+	out = append(out, judgeToolchain("the server", s.GoVersion)...)
 	if s.NodesUp < s.Nodes {
 		out = append(out, display.Warning("nodes", "list nodes: paas nodes", "%s %s down",
 			format.Count(s.Nodes-s.NodesUp, "node"), display.IsAre(s.Nodes-s.NodesUp)))
@@ -180,6 +183,15 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 		out = append(out, checkNames(ctx, s.HTTPSPort))
 	}
 	return append(out, checkProduction(ctx, c, s.Domain, volumes)...), true
+}
+
+// judgeToolchain warns about a binary that an outdated Go has built.
+func judgeToolchain(binary, goVersion string) []display.Finding {
+	if !version.OutdatedGo(goVersion) {
+		return nil
+	}
+	return []display.Finding{display.Warning("toolchain", version.RebuildHint,
+		"%s was built with %s, which lacks security fixes", binary, goVersion)}
 }
 
 // checkCopies lists the data that only one node has.

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"runtime"
 	"syscall"
 	"time"
 
@@ -23,6 +24,7 @@ import (
 	"paas/cli/host"
 	"paas/cli/service"
 	"paas/cluster"
+	"paas/identity/release/version"
 )
 
 // local is the host that this program runs on.
@@ -64,6 +66,9 @@ func (l local) perform(ctx context.Context, r *service.Request, _ string) (*serv
 	}
 	if r.Uninstall {
 		return h.Uninstall(ctx, r)
+	}
+	if version.OutdatedGo(runtime.Version()) { // over SSH, the uploaded binary runs this
+		h.Warnf("this paas was built with %s, which lacks security fixes; %s", runtime.Version(), version.RebuildHint)
 	}
 	return h.Install(ctx, r)
 }
