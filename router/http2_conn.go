@@ -25,6 +25,7 @@ const (
 	maxBlock     = 32 << 10  // decoded size of a header block
 	maxUnsent    = 64 << 10  // unsent response bytes per connection
 	maxFrame     = 16 << 10
+	maxWindow    = 1<<31 - 1 // RFC 9113, 6.9.1
 	// pingAfter is how long a client with requests in flight may be silent before it is pinged. If it stays silent for
 	// Limits.Idle more, the connection is closed.
 	pingAfter = 15 * time.Second
@@ -67,6 +68,7 @@ type http2Conn struct {
 	resets      int     // streams reset before their response, decaying within about a second
 	window      int64   // the client's connection window
 	initial     int64   // the client's initial stream window
+	mostCredit  int64   // no stream has more credit
 	frame       int     // the client's maximum frame size
 	taken       int64   // bytes of clientWindow in use
 	early       [maxStreams]uint32
@@ -324,10 +326,8 @@ func (s *http2Conn) handleSettings(f *http2.SettingsFrame) error {
 		}
 		switch v.ID {
 		case http2.SettingInitialWindowSize:
-			for _, st := range s.streams {
-				if st.window += int64(v.Val) - s.initial; st.window > 1<<31-1 {
-					return http2.ConnectionError(http2.ErrCodeFlowControl)
-				}
+			if int64(v.Val)+s.mostCredit > maxWindow && s.overflows(int64(v.Val)) {
+				return http2.ConnectionError(http2.ErrCodeFlowControl)
 			}
 			s.initial = int64(v.Val)
 		case http2.SettingMaxFrameSize:

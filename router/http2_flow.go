@@ -107,19 +107,34 @@ func (s *http2Conn) handleWindowUpdate(id uint32, n int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if id == 0 {
-		if s.window += n; s.window > 1<<31-1 {
+		if s.window += n; s.window > maxWindow {
 			return http2.ConnectionError(http2.ErrCodeFlowControl)
 		}
 	} else if id > s.last {
 		return http2.ConnectionError(http2.ErrCodeProtocol)
 	} else if st := s.streams[id]; st != nil {
-		if st.window += n; st.window > 1<<31-1 {
+		st.credit += n
+		if s.mostCredit = max(s.mostCredit, st.credit); st.window() > maxWindow {
 			st.cancel()
 			s.resetLocked(id, http2.ErrCodeFlowControl)
 		}
 	}
 	s.room.Broadcast()
 	return nil
+}
+
+// window returns the stream's send window. It is relative to the initial window, so that a client who changes that
+// thousands of times in one frame causes no work for each stream. The caller holds mu.
+func (st *stream) window() int64 { return st.conn.initial + st.credit }
+
+// overflows reports whether an initial window would make that of a stream too large, and makes mostCredit exact. The
+// caller holds mu.
+func (s *http2Conn) overflows(initial int64) bool {
+	s.mostCredit = 0
+	for _, st := range s.streams {
+		s.mostCredit = max(s.mostCredit, st.credit)
+	}
+	return initial+s.mostCredit > maxWindow
 }
 
 // upload forwards the request body to the replica.
@@ -215,7 +230,7 @@ func (st *stream) send(head, data []byte, last bool) error {
 		if st.over || s.dead != nil {
 			return errReset
 		}
-		n := max(0, min(int64(len(data)), st.window, s.window, int64(s.frame))) // clients may make a window negative
+		n := max(0, min(int64(len(data)), st.window(), s.window, int64(s.frame))) // clients may make a window negative
 		if n > 0 && len(s.out) < maxUnsent || len(data) == 0 {
 			flags := byte(0)
 			if last && n == int64(len(data)) {
@@ -224,7 +239,7 @@ func (st *stream) send(head, data []byte, last bool) error {
 			s.fit(int(n) + frameHead)
 			s.out = append(wire.AppendFrame(s.out, wire.FrameData, flags, st.id, int(n)), data[:n]...)
 			data = data[n:]
-			st.window -= n
+			st.credit -= n
 			s.window -= n
 			if len(data) == 0 {
 				st.complete(last)
@@ -234,7 +249,7 @@ func (st *stream) send(head, data []byte, last bool) error {
 			continue
 		}
 		s.flush()
-		if min(st.window, s.window) > 0 && len(s.out) < maxUnsent || st.over || s.dead != nil {
+		if min(st.window(), s.window) > 0 && len(s.out) < maxUnsent || st.over || s.dead != nil {
 			continue
 		}
 		st.wait()

@@ -128,6 +128,36 @@ func TestAWindowMayBecomeNegative(t *testing.T) {
 	}
 }
 
+func TestAnnouncedTrailersCountTowardsTheHeaderSize(t *testing.T) {
+	r := start(t, certstest.NewStore(t), nil)
+	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.NotFoundHandler()))))
+	f := r.frames(t)
+	for names, want := range map[int]string{10: "404", maxBlock / fieldOverhead: "431"} {
+		if status, _ := f.ended(f.ask("GET", "/", true, "trailer", strings.Repeat("a,", names)+"a")); status != want {
+			t.Errorf("%d names: got %s, want %s", names, status, want)
+		}
+	}
+}
+
+func TestAnInitialWindowMustNotOverflowAStream(t *testing.T) {
+	r := start(t, certstest.NewStore(t), nil)
+	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(_ http.ResponseWriter, req *http.Request) {
+		_, _ = io.Copy(io.Discard, req.Body)
+	})))))
+	f := r.frames(t)
+	f.must(f.WriteWindowUpdate(f.ask("POST", "/", false), 10))
+	f.must(f.WriteSettings(http2.Setting{ID: http2.SettingInitialWindowSize, Val: maxWindow - 10}))
+	f.ended(f.ask("GET", "/", true))
+	f.must(f.WriteSettings(http2.Setting{ID: http2.SettingInitialWindowSize, Val: maxWindow - 9}))
+	for {
+		in, err := f.ReadFrame()
+		f.must(err)
+		if away, ok := in.(*http2.GoAwayFrame); ok && away.ErrCode == http2.ErrCodeFlowControl {
+			return
+		}
+	}
+}
+
 // TestRefusedBodiesGiveTheirWindowBack: a client may send more on a connection whose uploads were
 // answered without being read.
 func TestRefusedBodiesGiveTheirWindowBack(t *testing.T) {

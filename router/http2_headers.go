@@ -10,6 +10,9 @@ import (
 	"paas/router/wire"
 )
 
+// fieldOverhead is what a field adds to the size of a header block besides its text, in bytes (RFC 9113, 6.5.2).
+const fieldOverhead = 32
+
 // headerDecoder decodes an HTTP/2 header block and rewrites it as HTTP/1 lines.
 type headerDecoder struct {
 	st                              *stream // nil for trailers
@@ -91,7 +94,10 @@ func (s *http2Conn) decode(f *http2.HeadersFrame) error {
 
 // field is called for each decoded field (RFC 9113, 8.2 and 8.3).
 func (h *headerDecoder) field(f hpack.HeaderField) {
-	h.size += len(f.Name) + len(f.Value) + 32
+	h.size += len(f.Name) + len(f.Value) + fieldOverhead
+	if f.Name == "trailer" { // each name becomes a line, and for an HTTP/2 replica an entry of a map
+		h.size += strings.Count(f.Value, ",") * fieldOverhead
+	}
 	if h.size > maxBlock {
 		h.large, h.lines, h.cookie = true, h.lines[:0], nil
 	}

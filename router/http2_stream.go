@@ -35,13 +35,13 @@ type stream struct {
 
 	// Guarded by conn.mu.
 	next      *stream // the following stream, if it has no goroutine yet
-	window    int64
-	begun     bool   // a response head was sent
-	whole     bool   // the whole response was sent
-	over      bool   // nothing more is sent or received
-	gone      bool   // the client reset the stream
-	body      []byte // received and not yet forwarded
-	held      int64  // bytes of the client's window that the replica has not taken yet
+	credit    int64   // bytes that window updates have granted, less those that were sent
+	begun     bool    // a response head was sent
+	whole     bool    // the whole response was sent
+	over      bool    // nothing more is sent or received
+	gone      bool    // the client reset the stream
+	body      []byte  // received and not yet forwarded
+	held      int64   // bytes of the client's window that the replica has not taken yet
 	got       int64
 	ended     bool // the request body is complete
 	stopped   bool // the upload must stop
@@ -98,7 +98,7 @@ func (s *http2Conn) open(h *headerDecoder, ends, wrong bool) error {
 	s.unanswered++
 	s.streams[st.id] = st
 	st.more.L = &s.mu
-	st.window, st.ended = s.initial, ends
+	st.ended = ends
 	st.progress.uploading.Store(!ends)
 	st.bare = ends
 	if s.newest == nil {

@@ -11,7 +11,6 @@ import (
 	"golang.org/x/net/http2/hpack"
 
 	"paas/router/socket"
-	"paas/router/wire"
 )
 
 // http3Conn is a client's HTTP/3 connection. Its requests use the same stream type and rules as HTTP/2; only the
@@ -115,7 +114,7 @@ func (h *headerDecoder) read(req *http.Request) {
 		}
 	}
 	for name := range req.Trailer {
-		h.lines = wire.AppendTrailerNames(h.lines, []byte(name))
+		h.field(hpack.HeaderField{Name: "trailer", Value: name})
 	}
 }
 
