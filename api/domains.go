@@ -151,6 +151,9 @@ func (c *Client) RemoveDomain(ctx context.Context, app cluster.AppName, host clu
 	return removeDomainRoute.Send(ctx, c.rest, domainInput{app, host})
 }
 
+// MaxUnicodeHostBytes bounds a name that is converted to Punycode, which takes quadratic time. No longer name is valid.
+const MaxUnicodeHostBytes = 253 * utf8.UTFMax
+
 // ParseHost normalizes a host name. It accepts a URL copied from a browser, upper case, and internationalized names
 // ("müller.example"). It returns "" for "", which stands for an absent flag.
 func ParseHost(text string) (cluster.Hostname, error) {
@@ -173,7 +176,7 @@ func ParseHost(text string) (cluster.Hostname, error) {
 		name = u.Hostname()
 	}
 	rest, wildcard := strings.CutPrefix(strings.ToLower(strings.TrimSuffix(name, ".")), "*.")
-	if strings.ContainsFunc(rest, func(r rune) bool { return r >= utf8.RuneSelf }) {
+	if len(rest) <= MaxUnicodeHostBytes && strings.ContainsFunc(rest, func(r rune) bool { return r >= utf8.RuneSelf }) {
 		encoded, err := idna.Lookup.ToASCII(rest)
 		if err != nil {
 			return "", cluster.Invalid("host", "invalid domain %q", format.OneLine(text)).Because("%v", err)

@@ -60,7 +60,7 @@ func (s *domainService) info(st *cluster.State, d cluster.Domain) api.DomainInfo
 // with letters that DNS writes in punycode.
 func written(h cluster.Hostname) cluster.Hostname {
 	name := strings.TrimSuffix(strings.ToLower(string(h)), ".")
-	if strings.ContainsFunc(name, func(r rune) bool { return r > unicode.MaxASCII }) {
+	if len(name) <= api.MaxUnicodeHostBytes && strings.ContainsFunc(name, func(r rune) bool { return r > unicode.MaxASCII }) {
 		star, rest := "", name
 		if parent, ok := strings.CutPrefix(name, "*."); ok {
 			star, rest = "*.", parent
