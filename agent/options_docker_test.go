@@ -3,6 +3,9 @@
 package agent
 
 import (
+	"archive/tar"
+	"bytes"
+	"errors"
 	"strings"
 	"testing"
 
@@ -65,5 +68,36 @@ func TestDockerAppliesOptionsFilesAndChecks(t *testing.T) {
 	code, err := h.calls.Run(t.Context(), in, s)
 	if out, errs := s.text(); err != nil || code != 0 || out != "1000\nx" {
 		t.Errorf("one-off command: code %d, %v: %q, %q", code, err, out, errs)
+	}
+}
+
+// A bzip2 stream begins with "BZh".
+func TestDockerTakesNoFileNameForACompressedArchive(t *testing.T) {
+	h := newHost(t)
+	a := h.assignment("a-1", "")
+	a.Process.Command, a.Process.Port = []string{"sleep", "600"}, 0
+	a.Process.Container = &cluster.Container{User: "1000", StopSignal: "SIGKILL"}
+	a.Process.Check = cluster.Check{Kind: cluster.CheckCommand, Boot: patience / 2,
+		Command: []string{"sh", "-c", "cp /BZh-file /BZh-volume && ! ls /pax_global_header"}}
+	a.Files = []mesh.File{{Path: "/BZh-file", Mode: 0o444, Content: mesh.FileContent("x")}}
+	a.Mounts = []cluster.Mount{{Volume: "vol-1", Name: "data", Path: "/BZh-volume", Fresh: true}}
+	h.begin(enginetest.SetOf(a))
+	o := h.awaitWhere("a-1", "a verdict", func(o cluster.Observation) bool { return o.State >= cluster.AllocationHealthy }).Observation
+	if o.State != cluster.AllocationHealthy {
+		t.Fatal(o.Reason)
+	}
+	for name, accepted := range map[string]bool{"BZh-notes.txt": true, "BZh/ü": true, strings.Repeat("d/", 1500) + "f": false} {
+		var archive bytes.Buffer
+		w := tar.NewWriter(&archive)
+		if err := errors.Join(w.WriteHeader(&tar.Header{Name: name, Mode: 0o644}), w.Close()); err != nil {
+			t.Fatal(err)
+		}
+		err := h.d.CopyIn(t.Context(), o.ContainerID, "/tmp/", &archive)
+		if err == nil {
+			err = h.d.CopyOut(t.Context(), o.ContainerID, "/tmp/"+name, &archive)
+		}
+		if (err == nil) != accepted || !accepted && !strings.Contains(err.Error(), "directories deep") {
+			t.Errorf("%.20s: %v", name, err)
+		}
 	}
 }

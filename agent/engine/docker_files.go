@@ -2,6 +2,7 @@ package engine
 
 import (
 	"archive/tar"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,8 @@ import (
 
 	cerrdefs "github.com/containerd/errdefs"
 	dockercontainer "github.com/docker/docker/api/types/container"
+
+	"paas/cluster"
 )
 
 // ErrNoPath means that the container has no such file or directory.
@@ -44,10 +47,26 @@ func (d *Docker) CopyIn(ctx context.Context, id, to string, from io.Reader) erro
 		defer close(done)
 		w.CloseWithError(copyRenamed(w, from, name, &owner))
 	}()
-	err = d.client().CopyToContainer(ctx, in.ID, folder, r, dockercontainer.CopyToContainerOptions{})
+	err = d.sendArchive(ctx, in.ID, folder, r)
 	_ = r.CloseWithError(io.ErrClosedPipe) // stops the writer if Docker did not read everything
 	<-done
-	return d.engineError(err)
+	return err
+}
+
+// sendArchive extracts a plain tar into a directory of a container.
+//
+// Docker recognizes compression by the first bytes, which in a tar are a file's name. Before 29.5.1, it then runs the
+// container's decompressor as the host's root (CVE-2026-41567). So a global header comes first, which Docker skips.
+func (d *Docker) sendArchive(ctx context.Context, id, dir string, archive io.Reader) error {
+	var start bytes.Buffer
+	w := tar.NewWriter(&start)
+	err := w.WriteHeader(&tar.Header{Typeflag: tar.TypeXGlobalHeader, Name: "pax_global_header",
+		PAXRecords: map[string]string{"comment": "paas"}})
+	if err := errors.Join(err, w.Flush()); err != nil {
+		return err
+	}
+	archive = io.MultiReader(&start, archive)
+	return d.engineError(d.client().CopyToContainer(ctx, id, dir, archive, dockercontainer.CopyToContainerOptions{}))
 }
 
 func (d *Docker) CopyOut(ctx context.Context, id, from string, to io.Writer) error {
@@ -101,6 +120,9 @@ func copyRenamed(to io.Writer, from io.Reader, name string, owner *fileOwner) er
 		}
 		if h.Typeflag != tar.TypeReg && h.Typeflag != tar.TypeDir && h.Typeflag != tar.TypeSymlink {
 			continue
+		}
+		if err := cluster.CheckEntryName(h.Name); err != nil {
+			return fmt.Errorf("entry %s: %w", cluster.Quote(h.Name), err)
 		}
 		if name != "" {
 			_, rest, below := strings.Cut(h.Name, "/")

@@ -11,8 +11,6 @@ import (
 	"strconv"
 	"strings"
 
-	dockercontainer "github.com/docker/docker/api/types/container"
-
 	"paas/cluster"
 )
 
@@ -76,7 +74,7 @@ func (d *Docker) chownDir(ctx context.Context, id string, s Spec, dir *tar.Heade
 	if err := errors.Join(err, w.Close()); err != nil {
 		return err
 	}
-	return d.engineError(d.client().CopyToContainer(ctx, id, into, &archive, dockercontainer.CopyToContainerOptions{}))
+	return d.sendArchive(ctx, id, into, &archive)
 }
 
 // ownerOf resolves a USER with the container's /etc/passwd and /etc/group. An unknown name resolves to root; Docker

@@ -98,7 +98,7 @@ func (d *Docker) extract(ctx context.Context, id, dir string, files []mesh.File)
 	if err != nil {
 		return err
 	}
-	return d.engineError(d.client().CopyToContainer(ctx, id, dir, archive, dockercontainer.CopyToContainerOptions{}))
+	return d.sendArchive(ctx, id, dir, archive)
 }
 
 // archiveFiles returns a tar of files with names relative to dir. A path that ends in a slash is a directory.

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -19,7 +21,7 @@ func Extract(dir string, from io.Reader) error {
 		return err
 	}
 	defer root.Close()
-	folders := map[string]time.Time{} // their times change while they are filled
+	folders := newFolderTimes(root)
 	for entries := tar.NewReader(from); ; {
 		h, err := entries.Next()
 		if errors.Is(err, io.EOF) {
@@ -28,14 +30,12 @@ func Extract(dir string, from io.Reader) error {
 		if err != nil {
 			return err
 		}
-		if delete(folders, h.Name); h.Typeflag == tar.TypeDir {
-			folders[h.Name] = h.ModTime
-		}
+		folders.note(h)
 		if err := extract(root, h, entries); err != nil {
 			return fmt.Errorf("write %q: %w", h.Name, err)
 		}
 	}
-	setTimes(root, folders)
+	folders.restore()
 	if _, err := io.Copy(io.Discard, from); err != nil { // only the input's end shows that its sender succeeded
 		return err
 	}
@@ -49,9 +49,38 @@ func openEmpty(dir string) (*os.Root, error) {
 	return os.OpenRoot(dir)
 }
 
-func setTimes(root *os.Root, folders map[string]time.Time) {
-	for name, at := range folders {
-		_ = root.Chtimes(name, at, at) // it may have been removed with its parent
+// maxFolderBytes bounds the memory of folderTimes, in which a directory costs its name and folderOverheadBytes.
+const maxFolderBytes, folderOverheadBytes = 64 << 20, 100
+
+// folderTimes remembers the times of directories, which change while they are filled.
+type folderTimes struct {
+	root  *os.Root
+	times map[string]time.Time
+	bytes int
+}
+
+func newFolderTimes(root *os.Root) *folderTimes {
+	return &folderTimes{root: root, times: map[string]time.Time{}}
+}
+
+// note records the entry that is written next. At maxFolderBytes, the directories that are not above it count as filled.
+func (f *folderTimes) note(h *tar.Header) {
+	if delete(f.times, h.Name); h.Typeflag != tar.TypeDir {
+		return
+	}
+	if f.bytes += len(h.Name) + folderOverheadBytes; f.bytes > maxFolderBytes {
+		f.restore()
+		maps.DeleteFunc(f.times, func(name string, _ time.Time) bool {
+			return path.Clean(name) != "." && !strings.HasPrefix(h.Name, name)
+		})
+		f.bytes = 0
+	}
+	f.times[strings.Clone(h.Name)] = h.ModTime // the name may be a part of a large PAX header
+}
+
+func (f *folderTimes) restore() {
+	for name, at := range f.times {
+		_ = f.root.Chtimes(name, at, at) // it may have been removed with its parent
 	}
 }
 

@@ -15,7 +15,6 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 
 	"paas/api/mesh"
 	"paas/cluster"
@@ -30,9 +29,9 @@ var ErrDiskFull = errors.New("the node's disk is full")
 type importer struct {
 	mesh.ImportResult
 	root    *os.Root
-	folders map[string]time.Time // their times change while they are filled
-	parent  string               // of the previous entry, which cannot have replaced it
-	owned   bool                 // whether the root has got an owner
+	folders *folderTimes
+	parent  string // of the previous entry, which cannot have replaced it
+	owned   bool   // whether the root has got an owner
 }
 
 // Import fills an empty directory from an untrusted tar, which may be gzipped. The data is on disk when it returns.
@@ -53,7 +52,7 @@ func Import(dir string, from io.Reader, like fs.FileInfo) (mesh.ImportResult, er
 	if err != nil {
 		return mesh.ImportResult{}, err
 	}
-	m := &importer{root: root, folders: map[string]time.Time{}, parent: ".", owned: like != nil}
+	m := &importer{root: root, folders: newFolderTimes(root), parent: ".", owned: like != nil}
 	if like != nil {
 		stat := like.Sys().(*syscall.Stat_t)
 		if err := errors.Join(root.Lchown(".", int(stat.Uid), int(stat.Gid)), root.Chmod(".", like.Mode())); err != nil {
@@ -66,7 +65,7 @@ func Import(dir string, from io.Reader, like fs.FileInfo) (mesh.ImportResult, er
 	if err := expectZeros(in); err != nil {
 		return mesh.ImportResult{}, describe(err)
 	}
-	setTimes(root, m.folders)
+	m.folders.restore()
 	return m.ImportResult, describe(syncAll(root))
 }
 
@@ -180,9 +179,7 @@ func (m *importer) add(h *tar.Header, content io.Reader) error {
 	if err := m.makeParents(h); err != nil {
 		return err
 	}
-	if delete(m.folders, h.Name); h.Typeflag == tar.TypeDir {
-		m.folders[h.Name] = h.ModTime
-	}
+	m.folders.note(h)
 	m.count(h)
 	return extract(m.root, h, content)
 }
@@ -201,6 +198,9 @@ func (m *importer) count(h *tar.Header) {
 
 // normalize checks an entry, and cleans its names.
 func normalize(h *tar.Header) error {
+	if err := cluster.CheckEntryName(h.Name); err != nil {
+		return err
+	}
 	switch h.Typeflag {
 	case tar.TypeReg, tar.TypeGNUSparse, tar.TypeCont:
 		h.Typeflag = tar.TypeReg

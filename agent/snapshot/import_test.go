@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 	"testing/iotest"
+	"time"
 )
 
 func shell(t *testing.T, dir, line string) string {
@@ -93,6 +94,8 @@ func TestImportRefusesHostileArchives(t *testing.T) {
 		"hard link to a file":      {{hard("../outside")}, {hard(parent + "/outside")}},
 		"link to":                  {{link("l", ".."), hard("l/outside")}, {hard("missing")}},
 		"device":                   {{{Typeflag: tar.TypeChar, Name: "null"}}, {{Typeflag: tar.TypeBlock, Name: "disk"}}},
+		"100 directories deep":     {{{Name: strings.Repeat("d/", 1500) + "f"}}},
+		"longer than 4096":         {{{Name: strings.Repeat("x", 5000)}}},
 		"own directory":            {{link(".", parent)}},
 		"not supported":            {{{Typeflag: 'D', Name: "incremental"}}},
 	} {
@@ -235,5 +238,27 @@ func TestListContinuesAfterItsLimit(t *testing.T) {
 	rest, err := List(dir, ".", first.Next)
 	if err != nil || len(rest.Files) != 2 || rest.Next != "" || rest.Files[0].Name != "1500" || rest.Files[1].Target != "/etc" {
 		t.Errorf("got %+v, %v", rest, err)
+	}
+}
+
+func TestTimesOfDirectoriesNeedBoundedMemory(t *testing.T) {
+	root, err := os.OpenRoot(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer root.Close()
+	f, at, names := newFolderTimes(root), time.Unix(1e9, 0), []string{".", "a", "a/b", "c", "c/d"}
+	for _, name := range names {
+		f.bytes = maxFolderBytes
+		f.note(&tar.Header{Typeflag: tar.TypeDir, Name: name, ModTime: at})
+		if err := root.MkdirAll(name, 0o755); err != nil || len(f.times) > 3 {
+			t.Fatalf("%s: %v, with %v", name, err, f.times)
+		}
+	}
+	f.restore()
+	for _, name := range names {
+		if info, err := root.Stat(name); err != nil || !info.ModTime().Equal(at) {
+			t.Errorf("%s has lost its time: %v", name, err)
+		}
 	}
 }

@@ -79,14 +79,6 @@ func decompress(r io.Reader) (io.Reader, error) {
 	return z, nil
 }
 
-// maxDepth bounds how deep folders lie in one another. Each of them is opened again
-// for each entry below it: two thousand, which a one-line archive can name, keep a
-// processor busy for minutes.
-const maxDepth = 100
-
-// maxNameBytes bounds a name as Linux bounds a path (PATH_MAX).
-const maxNameBytes = 4096
-
 // smallerHint is for those who push and for those who deploy a folder.
 const smallerHint = "add unneeded files to .gitignore and untrack them: git rm -r --cached DIR"
 
@@ -101,16 +93,13 @@ func (u *unpacker) entry(ctx context.Context, h *tar.Header, in io.Reader) error
 	if h.Typeflag == tar.TypeXGlobalHeader { // git archive's commit hash
 		return nil
 	}
-	if len(h.Name) > maxNameBytes {
-		return badArchive("the name %s is longer than %d bytes", plain.Quote(h.Name), maxNameBytes)
+	if err := cluster.CheckEntryName(h.Name); err != nil {
+		return badArchive("entry %s: %v", plain.Quote(h.Name), err)
 	}
 	if !localName(strings.TrimSuffix(h.Name, "/")) {
 		return badArchive("the path %s is outside the source tree", plain.Quote(h.Name))
 	}
 	name := path.Clean(h.Name)
-	if strings.Count(name, "/") >= maxDepth {
-		return badArchive("%s is nested more than %d directories deep", plain.Quote(name), maxDepth)
-	}
 	if err := u.count(1); err != nil || name == "." {
 		return err
 	}

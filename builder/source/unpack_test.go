@@ -107,10 +107,10 @@ func TestUnpackRefuses(t *testing.T) {
 		"file over folder":  {{Name: "a/b"}, {Name: "a"}},
 		"folder over file":  {{Name: "a"}, {Name: "a/b"}},
 		"too large":         {{Name: "a", Size: 900}, {Name: "b", Size: 200}},
-		"too deep":          {{Name: strings.Repeat("d/", maxDepth) + "x"}},
-		"too deep a folder": {{Name: strings.Repeat("d/", maxDepth+1), Typeflag: tar.TypeDir}},
+		"too deep":          {{Name: strings.Repeat("d/", cluster.MaxEntryDepth) + "x"}},
+		"too deep a folder": {{Name: strings.Repeat("d/", cluster.MaxEntryDepth+1), Typeflag: tar.TypeDir}},
 		"too many folders":  {{Name: "a/b/c/d"}},
-		"too long a name":   {{Name: strings.Repeat("d/", 50) + strings.Repeat("x", maxNameBytes)}},
+		"too long a name":   {{Name: strings.Repeat("d/", 50) + strings.Repeat("x", cluster.MaxEntryNameBytes)}},
 		"too many":          {{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d"}},
 	} {
 		t.Run(name, func(t *testing.T) {
