@@ -1,6 +1,10 @@
 package detect
 
-import "strings"
+import (
+	"strings"
+
+	"paas/builder/tomlfile"
+)
 
 // tomlLines finds the line of every key of a TOML document that package toml
 // has already accepted, by dotted path. It is for error messages only: a path it
@@ -36,7 +40,7 @@ func tomlLines(text string) map[string]int {
 
 // note records path and each of its parents, unless they are known.
 func note(lines map[string]int, path string, line int) {
-	if strings.Count(path, ".") > maxNesting {
+	if strings.Count(path, ".") > tomlfile.MaxNesting {
 		return // a value that looks like a key: its parents would be as many as its dots, and as long
 	}
 	for path != "" {

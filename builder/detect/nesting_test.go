@@ -3,8 +3,6 @@ package detect
 import (
 	"strings"
 	"testing"
-
-	"github.com/BurntSushi/toml"
 )
 
 // The parser would need an hour for each of these, so a regression ends in the timeout of go test.
@@ -39,40 +37,4 @@ func TestLinesOfAListAreFoundAtOnce(t *testing.T) {
 	text := "[env]\nA = [\n\"" + strings.Repeat("a.", 100_000) + "=\",\n]\n"
 	_, err := ParseManifest([]byte(text))
 	refusal(t, err, "must be a string")
-}
-
-// FuzzTooDeep demands that nothing deep gets to the parser.
-func FuzzTooDeep(f *testing.F) {
-	for _, s := range []string{"a.b = 1", "a = \"\"\"x\"\"\"\"\"\nb.c = 2", "a = '\\'\nb.c.d = '''\n'''", "[[a]]\n[a.b]", "a = [[{b.c = 1}]]", "a=\"\\\\\"#\"\n"} {
-		f.Add(strings.Replace(s, "b.c", strings.Repeat("b.", 20)+"c", 1))
-		f.Add(s)
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		if len(text) > 4096 || tooDeep(text) > 0 {
-			return
-		}
-		values := map[string]any{}
-		if _, err := toml.Decode(text, &values); err == nil && depthOf(values) > 4*maxNesting {
-			t.Fatalf("%d deep", depthOf(values))
-		}
-	})
-}
-
-// depthOf is how deep tables and lists lie in one another.
-func depthOf(v any) (depth int) {
-	switch v := v.(type) {
-	case map[string]any:
-		for _, sub := range v {
-			depth = max(depth, 1+depthOf(sub))
-		}
-	case []map[string]any:
-		for _, sub := range v {
-			depth = max(depth, 1+depthOf(sub))
-		}
-	case []any:
-		for _, sub := range v {
-			depth = max(depth, 1+depthOf(sub))
-		}
-	}
-	return depth
 }

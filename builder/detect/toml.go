@@ -11,6 +11,7 @@ import (
 
 	"paas/builder/plain"
 	"paas/builder/schema"
+	"paas/builder/tomlfile"
 	"paas/cluster"
 )
 
@@ -40,12 +41,11 @@ func readTOML(file string) (tomlTable, error) {
 	if err != nil {
 		return tomlTable{}, notText(ManifestFile, err)
 	}
-	if line := tooDeep(text); line > 0 {
-		return tomlTable{}, FailedAt(ManifestFile, line, "nested more than %d levels deep", maxNesting).
-			WithHint("see the file format: paas help paas.toml")
-	}
 	values := map[string]any{}
-	if _, err := toml.Decode(text, &values); err != nil {
+	if err := tomlfile.Decode(text, &values); err != nil {
+		if limit, ok := errors.AsType[*tomlfile.LimitError](err); ok {
+			return tomlTable{}, FailedAt(ManifestFile, limit.Line, "%s", limit.Reason).WithHint("see the file format: paas help paas.toml")
+		}
 		if p, ok := errors.AsType[toml.ParseError](err); ok {
 			line, hint := errorLine(text, p.Position), "fix the line; see the file format: paas help paas.toml"
 			if lines := strings.Split(text, "\n"); line <= len(lines) && strings.ContainsAny(lines[max(line, 1)-1], typographicQuotes) {

@@ -7,10 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/BurntSushi/toml"
-
 	"paas/builder/detect"
 	"paas/builder/plain"
+	"paas/builder/tomlfile"
 	"paas/cluster"
 )
 
@@ -154,7 +153,7 @@ func BuildpacksWeb(metadata []byte) ([]string, error) {
 		Default   string `toml:"buildpack-default-process-type"`
 		Processes []struct{ Type string }
 	}
-	if err := toml.Unmarshal(metadata, &m); err != nil {
+	if err := tomlfile.Decode(string(metadata), &m); err != nil {
 		return nil, detect.Failed("buildpacks", "cannot read the processes defined by the buildpacks").
 			Because("%s: %s", BuildpacksMetadata, plain.Line(err.Error()))
 	}

@@ -8,9 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/BurntSushi/toml"
-
 	"paas/builder/detect"
+	"paas/builder/tomlfile"
 	"paas/cluster"
 )
 
@@ -130,7 +129,7 @@ func (s source) dependencies(file string) map[string]string {
 			pyproject
 			Dependencies, Packages map[string]any // of Cargo and Pipenv
 		}
-		_, _ = toml.Decode(s.text(file), &t)
+		_ = tomlfile.Decode(s.text(file), &t)
 		names := t.Project.Dependencies
 		for _, list := range []map[string]any{t.Dependencies, t.Packages, t.Tool.Poetry.Dependencies} {
 			names = slices.AppendSeq(names, maps.Keys(list))

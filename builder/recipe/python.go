@@ -5,9 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/BurntSushi/toml"
-
 	"paas/builder/detect"
+	"paas/builder/tomlfile"
 )
 
 // pythonApp is the build plan for a Python app.
@@ -86,7 +85,7 @@ func pythonVersion(src source, project pyproject) (Release, error) {
 			Short string `toml:"python_version"`
 		} `toml:"requires"`
 	}
-	if _, err := toml.Decode(src.text("Pipfile"), &pipfile); err != nil {
+	if err := tomlfile.Decode(src.text("Pipfile"), &pipfile); err != nil {
 		return Release{}, detect.Failed("python", "invalid Pipfile").Because("%s", err).Wrap(err)
 	}
 	return pythonReleases.choose(src.constraint(pipfile.Requires.Full, "Pipfile", "python_full_version"),

@@ -5,9 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/BurntSushi/toml"
-
 	"paas/builder/detect"
+	"paas/builder/tomlfile"
 	"paas/cluster"
 )
 
@@ -109,7 +108,7 @@ func readPyproject(src source) (project pyproject, text string, err error) {
 	if err != nil || !ok {
 		return project, "", err
 	}
-	if _, err := toml.Decode(string(data), &project); err != nil {
+	if err := tomlfile.Decode(string(data), &project); err != nil {
 		return project, "", detect.Failed("python", "invalid pyproject.toml").Because("%s", err).Wrap(err)
 	}
 	return project, string(data), nil
@@ -175,7 +174,7 @@ func pipenv(src source) (pythonTool, error) {
 	var file struct {
 		Packages map[string]any `toml:"packages"`
 	}
-	if _, err := toml.Decode(src.text("Pipfile"), &file); err != nil {
+	if err := tomlfile.Decode(src.text("Pipfile"), &file); err != nil {
 		return pythonTool{}, detect.Failed("python", "invalid Pipfile").Because("%s", err).Wrap(err)
 	}
 	t := pythonTool{files: []string{"Pipfile"}, setup: "python3 -m venv /pipenv && /pipenv/bin/pip install pipenv",

@@ -10,6 +10,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"paas/builder/detect"
+	"paas/builder/tomlfile"
 	"paas/cluster"
 )
 
@@ -100,7 +101,7 @@ func readCargo(src source, dir string) (m cargoManifest, err error) {
 	if err != nil {
 		return m, err
 	}
-	if _, err := toml.Decode(string(data), &m); err != nil {
+	if err := tomlfile.Decode(string(data), &m); err != nil {
 		line := 0
 		if syntax := (toml.ParseError{}); errors.As(err, &syntax) {
 			line = syntax.Position.Line

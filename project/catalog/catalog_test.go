@@ -69,6 +69,7 @@ func TestEachTemplateHasItsOwnVerdict(t *testing.T) {
 		"host":     {"x-paas: {tested: App 1.2}\nservices: {app: {image: app, privileged: true}}", "refused: app: privileged"},
 		"huge":     {minimal + strings.Repeat("#\n", MaxTemplateBytes), "refused: its files exceed the limit of 256 KiB"},
 		"includes": {"include: [/etc/compose.yaml]", "refused: the Compose file includes"},
+		"keys":     {strings.Repeat("a: 1\n", 10_000), "refused: keys.yaml is too complex: a mapping has more than 2000 keys"},
 		"link":     {link, "refused: link.yaml is a symbolic link"},
 		"a b":      {minimal, "refused: its name must be"},
 	}
@@ -168,5 +169,13 @@ func BenchmarkSearch(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+func TestDokploySettingsHaveLimits(t *testing.T) {
+	c := read(t, map[string]string{"blueprints/notes/docker-compose.yml": minimal,
+		"blueprints/notes/template.toml": strings.Repeat("a.", 100_000) + "a = 1"})
+	if got := c.Templates[0].Reason; !strings.Contains(got, "levels deep") {
+		t.Errorf("got %q", got)
 	}
 }

@@ -10,14 +10,13 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"paas/api"
 	"paas/builder/plain"
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/project/compose"
 	"paas/project/templates"
+	"paas/project/yamlfile"
 )
 
 // The limits of the texts that describe a template, in characters, and of their number.
@@ -127,7 +126,7 @@ func describePlain(t *api.Template) {
 	var file struct {
 		About struct{ Description, Tested string } `yaml:"x-paas"`
 	}
-	_ = yaml.Unmarshal([]byte(t.Compose), &file) // check reports a malformed file
+	_ = yamlfile.Decode(t.Compose, &file) // check reports a malformed file
 	t.Description, t.Tested, t.Notes = file.About.Description, file.About.Tested, headerComment(t.Compose)
 }
 

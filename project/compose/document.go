@@ -3,7 +3,6 @@ package compose
 import (
 	"bytes"
 	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,14 +12,12 @@ import (
 
 	"paas/builder/plain"
 	"paas/cluster"
+	"paas/project/yamlfile"
 )
 
 const (
-	// maxDocumentBytes limits a Compose or env file. maxNodes limits its values, and maxExpandedBytes their size, after
-	// aliases are expanded.
+	// maxDocumentBytes limits a Compose or env file.
 	maxDocumentBytes = 4 << 20
-	maxNodes         = 100_000
-	maxExpandedBytes = 32 << 20
 	maxDocuments     = 100
 )
 
@@ -94,20 +91,15 @@ func (l *loader) parse(path string) (*document, error) {
 	d := &document{path: path, text: text}
 	l.documents = append(l.documents, d)
 	l.findRequired(d)
-	sizes := map[*yaml.Node]size{}
-	var total size
-	for decoder := yaml.NewDecoder(strings.NewReader(text)); ; {
-		var n yaml.Node
-		if err := decoder.Decode(&n); err == io.EOF {
-			break
-		} else if err != nil {
-			return nil, l.syntaxError(d, err)
-		}
-		if total = total.add(expandedSize(&n, sizes)); total.excess() != "" {
-			return nil, invalid("%s is too complex", l.shown(path)).Because("%s", total.excess()).
-				WithHint("simplify it; for the limits, see: paas help compose")
-		}
-		d.roots = append(d.roots, n.Content...)
+	d.roots, err = yamlfile.Parse(text)
+	switch limit, exceeded := errors.AsType[yamlfile.LimitError](err); {
+	case exceeded:
+		return nil, invalid("%s is too complex", l.shown(path)).Because("%s", limit).
+			WithHint("simplify it; for the limits, see: paas help compose")
+	case err != nil:
+		return nil, l.syntaxError(d, err)
+	case !l.budget.keep(d.roots):
+		return nil, l.budget.err
 	}
 	if l.isolated && slices.ContainsFunc(d.roots, func(root *yaml.Node) bool { return child(root, "include") != nil }) {
 		return nil, errOtherFiles()

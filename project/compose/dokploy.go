@@ -9,9 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/BurntSushi/toml"
-
 	"paas/api"
+	"paas/builder/tomlfile"
 	"paas/cluster"
 )
 
@@ -52,7 +51,7 @@ func (l *loader) readDokploy() error {
 	}
 	l.listFile("", path, "template")
 	var t dokployTemplate
-	if _, err := toml.Decode(withoutEmptyMounts(text), &t); err != nil {
+	if err := tomlfile.Decode(withoutEmptyMounts(text), &t); err != nil {
 		return invalid("%s is not a valid Dokploy template", l.shown(path)).Because("%v", err)
 	}
 	env := t.env()

@@ -19,6 +19,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/project/yamlfile"
 )
 
 // compose-go opens the files of include and extends itself, wherever they are and without limits. So the loader reads
@@ -63,14 +64,16 @@ func (l *loader) readIncludes() error {
 
 // decodeRoots decodes d, so that merges, aliases and tags have the effect that they have in compose-go.
 func decodeRoots[T any](d *document) (all []T, err error) {
-	decoder := yaml.NewDecoder(strings.NewReader(d.text))
-	for range d.roots {
-		var n yaml.Node
+	roots, err := yamlfile.Parse(d.text) // d.roots must keep their resets
+	if err != nil {
+		return nil, err
+	}
+	for _, n := range roots {
 		var r T
-		if err = decoder.Decode(&n); err == nil {
-			dropResets(&n)
-			err = n.Decode(&r)
+		if dropResets(n); n.Tag == "!reset" {
+			continue
 		}
+		err := n.Decode(&r)
 		if _, partial := errors.AsType[*yaml.TypeError](err); err != nil && !partial { // compose-go reports a wrong type
 			return nil, err
 		}

@@ -2,7 +2,6 @@ package compose
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -12,13 +11,12 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/project/yamlfile"
 )
 
 // compose-go cannot be interrupted, and needs quadratic or exponential time for some input. So all that multiplies is
 // measured before it gets there.
 const (
-	// maxDepth limits the nesting of mappings and lists, and maxKeys the keys of one mapping.
-	maxDepth, maxKeys = 32, 2000
 	// maxVariableDepth limits ${A:-${B:-…}}, and maxExtends a chain of services that extend each other.
 	maxVariableDepth, maxExtends = 16, 16
 	// maxScanBytes limits the text that is scanned for defaults: each one costs the rest of its line.
@@ -33,13 +31,14 @@ type budget struct {
 	message, hint string
 
 	bytes, scanned, variables int
+	parsed                    yamlfile.Size // of all files
 	// err reports the first limit that was exceeded. Load returns it, whatever has failed as a consequence.
 	err error
 }
 
 func fileBudget() *budget {
-	return &budget{maxValues: maxNodes, maxServices: 2 * cluster.MaxServices, maxPorts: 2000, maxVariables: 20_000,
-		maxBytes: maxExpandedBytes, message: "the project is too complex", hint: "simplify it, or split it; see: paas help compose"}
+	return &budget{maxValues: yamlfile.MaxValues, maxServices: 2 * cluster.MaxServices, maxPorts: 2000, maxVariables: 20_000,
+		maxBytes: yamlfile.MaxExpandedBytes, message: "the project is too complex", hint: "simplify it, or split it; see: paas help compose"}
 }
 
 func textBudget() *budget {
@@ -62,6 +61,20 @@ func (b *budget) require(ok bool, format string, args ...any) bool {
 func (b *budget) expand(bytes int) bool {
 	b.bytes += bytes
 	return b.require(b.bytes <= b.maxBytes, "its variables and files expand to more than %d MiB", b.maxBytes>>20)
+}
+
+// keep counts the documents of a file.
+func (b *budget) keep(roots []*yaml.Node) bool {
+	sizes := yamlfile.Sizes{}
+	for _, root := range roots {
+		b.parsed = b.parsed.Add(sizes.Of(root))
+	}
+	return b.fits(b.parsed, 0)
+}
+
+func (b *budget) fits(total yamlfile.Size, services int) bool {
+	return b.require(total.Values <= b.maxValues && total.Bytes <= b.maxBytes && services <= b.maxServices,
+		"the limit is %d services, %d values and %d MiB, with aliases and extends expanded", b.maxServices, b.maxValues, b.maxBytes>>20)
 }
 
 // interpolate counts the variables of a text, in linear time.
@@ -103,49 +116,6 @@ func (l *loader) expand(text string) string {
 	return text
 }
 
-// size describes a YAML node with its aliases expanded. keys is that of its largest mapping.
-type size struct{ nodes, bytes, depth, keys int }
-
-func (s size) add(o size) size {
-	return size{s.nodes + o.nodes, s.bytes + o.bytes, max(s.depth, o.depth), max(s.keys, o.keys)}
-}
-
-// excess names the limit that s exceeds, or returns "".
-func (s size) excess() string {
-	switch {
-	case s.nodes > maxNodes || s.bytes > maxExpandedBytes:
-		return fmt.Sprintf("its aliases refer to themselves, or it expands to more than %d values or %d MiB", maxNodes, maxExpandedBytes>>20)
-	case s.depth > maxDepth:
-		return fmt.Sprintf("it is nested more than %d levels deep", maxDepth)
-	case s.keys > maxKeys:
-		return fmt.Sprintf("a mapping has more than %d keys", maxKeys)
-	}
-	return ""
-}
-
-// expandedSize measures n in linear time. It stops counting at a limit.
-func expandedSize(n *yaml.Node, known map[*yaml.Node]size) size {
-	n = target(n)
-	if s, ok := known[n]; ok {
-		return s
-	}
-	known[n] = size{nodes: maxNodes + 1} // a cycle finds this
-	s := size{nodes: 1, bytes: len(n.Value)}
-	for _, child := range n.Content {
-		if s = s.add(expandedSize(child, known)); s.excess() != "" {
-			break
-		}
-	}
-	if n.Kind == yaml.MappingNode {
-		s.keys = max(s.keys, len(n.Content)/2)
-	}
-	if n.Kind == yaml.MappingNode || n.Kind == yaml.SequenceNode {
-		s.depth++
-	}
-	known[n] = s
-	return s
-}
-
 // interpolated returns the value of a scalar with its variables replaced, or "". n may be nil.
 func (l *loader) interpolated(n *yaml.Node) string {
 	if n = target(n); n == nil {
@@ -160,26 +130,21 @@ func (l *loader) interpolated(n *yaml.Node) string {
 
 // measureServices refuses a project that is too large once its services have inherited from each other.
 func (l *loader) measureServices() error {
-	var total size
-	b, sizes, byName, roots := l.budget, map[*yaml.Node]size{}, map[string][]*yaml.Node{}, 0
+	b, sizes, byName, roots := l.budget, yamlfile.Sizes{}, map[string][]*yaml.Node{}, 0
+	total := b.parsed
 	for _, d := range l.documents {
-		for _, root := range d.roots {
-			total, roots = total.add(expandedSize(root, sizes)), roots+1
-		}
+		roots += len(d.roots)
 		for _, s := range d.services() {
 			byName[s.key.Value] = append(byName[s.key.Value], s.value)
 		}
 	}
-	fits := func() bool {
-		return b.require(total.nodes <= b.maxValues && total.bytes <= b.maxBytes && max(len(byName), roots) <= b.maxServices,
-			"the limit is %d services, %d values and %d MiB, with aliases and extends expanded", b.maxServices, b.maxValues, b.maxBytes>>20)
-	}
+	fits := func() bool { return b.fits(total, max(len(byName), roots)) }
 	ports := 0
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		for chain, i := []string{name}, 0; i < len(chain) && fits(); i++ {
 			for _, n := range byName[chain[i]] {
 				if ports += l.countRangePorts(n); i > 0 {
-					total = total.add(expandedSize(n, sizes))
+					total = total.Add(sizes.Of(n))
 				}
 				base := l.interpolated(cmp.Or(child(n, "extends", "service"), child(n, "extends")))
 				if base != "" && !slices.Contains(chain, base) {

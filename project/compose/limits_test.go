@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/project/yamlfile"
 )
 
 // numbered repeats a text n times, with # for the number and ~ for the one before it.
@@ -36,6 +37,7 @@ func TestInputBeyondALimitIsRefusedQuickly(t *testing.T) {
 		"deep mapping":     {"x-a: " + nested(9000, "{a: ") + "\n" + one, "", "32 levels"},
 		"deep aliases":     {"x-0: &a0 x\n" + numbered(100, "x-#: &a# [*a~]\n") + one, "", "32 levels"},
 		"wide mapping":     {withKeys("environment: {" + numbered(20000, "A#: x, ") + "}"), "", "2000 keys"},
+		"duplicate keys":   {strings.Repeat("a: 1\n", 2000), "", "duplicate keys"},
 		"nested defaults":  {withKeys("user: '" + nested(30000, "${X:-") + "'"), "", "16 levels"},
 		"many defaults":    {withKeys("user: '" + numbered(4000, "${X:-a}") + "'"), "", "long lines"},
 		"many variables":   {withKeys("user: '" + numbered(30000, "$X") + "'"), "", "uses variables"},
@@ -68,7 +70,16 @@ func TestInputBeyondALimitIsRefusedQuickly(t *testing.T) {
 }
 
 func TestInputWithinTheLimitsIsRead(t *testing.T) {
-	check(t, files{"compose.yaml": "x-a: " + nested(maxDepth-1, "{a: ") + "\n" +
+	check(t, files{"compose.yaml": "x-a: " + nested(yamlfile.MaxDepth-1, "{a: ") + "\n" +
 		withKeys("user: '"+nested(maxVariableDepth, "${X:-")+"'\nenvironment: {B: $A500}\ncommand: "+numbered(200, "${X#:-a} ")),
 		".env": "A0=first\n" + numbered(500, "A#=${A~}\n")}, "user:x", "env:{B:first}")
+}
+
+func TestIncludedFilesShareOneBudget(t *testing.T) {
+	large := "x-a: [" + strings.Repeat("x, ", yamlfile.MaxValues*2/3) + "]"
+	_, err := loadFiles(t, files{"compose.yaml": "include: [a.yaml, b.yaml, unread.yaml]", "a.yaml": large, "b.yaml": large,
+		"unread.yaml": "["}, Options{})
+	if e, _ := err.(*cluster.Error); e == nil || !strings.Contains(e.Reason, "values") {
+		t.Errorf("got %v", err)
+	}
 }

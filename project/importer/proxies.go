@@ -9,10 +9,9 @@ import (
 	"strconv"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"paas/cluster"
 	"paas/project/compose"
+	"paas/project/yamlfile"
 )
 
 // maxReportBytes limits the configuration of a proxy.
@@ -107,7 +106,7 @@ func (h *Host) dokployLabels(u *unit) map[string]string {
 	}
 	for _, f := range h.Reports[dokploy] {
 		var file traefikFile
-		_ = yaml.Unmarshal(f.Content, &file) // the values of other types are of no use here
+		_ = yamlfile.Decode(string(f.Content), &file) // the values of other types are of no use here
 		for name, kinds := range file.HTTP.Middlewares {
 			for kind, options := range kinds {
 				labels["traefik.http.middlewares."+name+"."+kind+".prefixes"] = strings.Join(options.Prefixes, ",")

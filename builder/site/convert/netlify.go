@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/BurntSushi/toml"
+	"paas/builder/tomlfile"
 )
 
 // netlify converts the tables [[redirects]] and [[headers]], which mean the same as _redirects and _headers.
@@ -14,7 +14,7 @@ func (r *Result) netlify(content string) error {
 	var all map[string]any
 	var file struct{ Redirects, Headers []map[string]any }
 	for _, into := range []any{&all, &file} {
-		if _, err := toml.Decode(content, into); err != nil {
+		if err := tomlfile.Decode(content, into); err != nil {
 			return err
 		}
 	}

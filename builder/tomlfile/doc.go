@@ -1,0 +1,2 @@
+// Package tomlfile parses untrusted TOML in bounded time and memory.
+package tomlfile
