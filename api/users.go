@@ -18,7 +18,8 @@ type UserService interface {
 	CreateUser(ctx context.Context, in CreateUser) (*UserInfo, error)
 	// UpdateUser changes a user's roles with immediate effect. It returns KindConflict for the last owner.
 	UpdateUser(ctx context.Context, name cluster.UserName, in UpdateUser) (*UserInfo, error)
-	// RemoveUser deletes a user and revokes their tokens. It returns KindConflict for the last owner.
+	// RemoveUser deletes a user and revokes their tokens, and the unused invitations and join tokens that they have
+	// created. It returns KindConflict for the last owner.
 	RemoveUser(ctx context.Context, name cluster.UserName) error
 	// InviteUser returns a single-use URL, valid for a week, that signs the user in and lets them choose a password. It
 	// invalidates the previous invitation.
@@ -65,6 +66,28 @@ type UserInfo struct {
 	// Browsers counts the user's browser sessions, and Tokens their other tokens.
 	Browsers int `json:"browsers"`
 	Tokens   int `json:"tokens"`
+	// Automations is what the user has set up last. Only lists have it.
+	Automations []Automation `json:"automations,omitempty"`
+}
+
+// Automation runs code or receives data, and keeps doing so after the user who has set it up is removed.
+type Automation struct {
+	// Kind is "source", "job", "drain" or "notification channel".
+	Kind string `json:"kind"`
+	// Name is the address for a source or a drain.
+	Name string `json:"name"`
+	// Remove is the command that removes it.
+	Remove string `json:"remove"`
+}
+
+// AutomationsOf returns the automations of one user in a list.
+func AutomationsOf(users []UserInfo, name cluster.UserName) []Automation {
+	for _, u := range users {
+		if u.Name == name {
+			return u.Automations
+		}
+	}
+	return nil
 }
 
 // LogsInWith describes the user's login methods, or returns "" if there are none yet.

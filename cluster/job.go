@@ -57,6 +57,8 @@ type ManualJob struct {
 	// Line is the command as the user typed it, and Command its argument vector.
 	Line    string   `json:"line"`
 	Command []string `json:"command"`
+	// SetBy is the actor of the last change, from LevelOrigins on.
+	SetBy string `json:"-" cbor:"set_by,omitempty"`
 }
 
 // ManualJob returns nil unless p is a job that was added by command.

@@ -19,6 +19,8 @@ type Join struct {
 	CreatedAt time.Time `json:"created_at"`
 	CreatedBy string    `json:"created_by"`
 	ExpiresAt time.Time `json:"expires_at"`
+	// Issuer is set from LevelOrigins on.
+	Issuer Issuer `json:"-" cbor:"issuer,omitzero"`
 
 	// Key is the SHA-256 of the public key of the host that joined; empty until one
 	// did. The same host may ask again, for the answer may not have reached it.

@@ -32,6 +32,8 @@ type Token struct {
 	// Invited is a person's session, or the one-time token for it, that may choose a
 	// password without knowing the last one.
 	Invited bool `json:"invited,omitempty"`
+	// Issuer is set for an invitation, from LevelOrigins on.
+	Issuer Issuer `json:"-" cbor:"issuer,omitzero"`
 
 	// CI and SSHKey make the record a CI rule or an SSH key. Its secret was discarded.
 	CI     *CIRule `json:"ci,omitempty"`

@@ -54,7 +54,9 @@ func (s *joinService) CreateJoin(ctx context.Context, in api.CreateJoin) (*api.N
 func (s *joinService) create(ctx context.Context, in api.CreateJoin) (*api.NewJoin, error) {
 	id, secret, hash := identity.NewJoinSecret()
 	by := s.By(ctx)
-	j := cluster.Join{ID: id, Hash: hash, Server: in.Role == identity.RoleServer, CreatedAt: by.At, CreatedBy: by.Actor, ExpiresAt: by.At.Add(in.TTL)}
+	issuer, life := s.Issuer(ctx, in.TTL)
+	j := cluster.Join{ID: id, Hash: hash, Server: in.Role == identity.RoleServer, CreatedAt: by.At, CreatedBy: by.Actor,
+		Issuer: issuer, ExpiresAt: by.At.Add(life)}
 	if _, err := s.Store.Propose(ctx, command.CreateJoin{By: by, Join: j}); err != nil {
 		return nil, err
 	}

@@ -205,10 +205,21 @@ func setUser(ctx context.Context, in *command.Invocation) error {
 func removeUser(ctx context.Context, in *command.Invocation) error {
 	name := cluster.UserName(in.Arg(0))
 	in.Header()
-	if err := in.Client.RemoveUser(ctx, name); err != nil {
+	users, err := in.Client.Users(ctx)
+	if err == nil {
+		err = in.Client.RemoveUser(ctx, name)
+	}
+	if err != nil {
 		return err
 	}
+	remaining := api.AutomationsOf(users, name)
 	return in.Print(struct {
-		Name cluster.UserName `json:"name"`
-	}{name}, func(o *display.Output) { o.Done("user %s removed and their tokens revoked", name) })
+		Name      cluster.UserName `json:"name"`
+		Remaining []api.Automation `json:"remaining,omitempty"`
+	}{name, remaining}, func(o *display.Output) {
+		o.Done("user %s removed and their tokens revoked", name)
+		for _, a := range remaining {
+			o.Warnf("their %s %s keeps working; to remove it: %s", a.Kind, a.Name, a.Remove)
+		}
+	})
 }

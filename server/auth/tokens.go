@@ -168,7 +168,7 @@ func (s *tokenService) RevokeToken(ctx context.Context, id cluster.TokenID) erro
 }
 
 func (s *tokenService) revoke(ctx context.Context, id cluster.TokenID) error {
-	_, err := s.Store.Propose(ctx, command.RevokeToken{By: s.By(ctx), ID: id})
+	_, err := s.Store.Propose(ctx, command.RevokeToken{By: s.By(ctx), ID: id, Logout: id == rest.ActorFrom(ctx).Token})
 	return err
 }
 

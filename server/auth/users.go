@@ -28,8 +28,11 @@ func (s *userService) Users(ctx context.Context) ([]api.UserInfo, error) {
 		return nil, err
 	}
 	var out []api.UserInfo
+	automations := automationsByUser(st)
 	for u := range st.Users() {
-		out = append(out, *userInfo(st, u, time.Now()))
+		info := userInfo(st, u, time.Now())
+		info.Automations = automations[u.Name]
+		out = append(out, *info)
 	}
 	return out, nil
 }
@@ -100,7 +103,8 @@ func (s *userService) InviteUser(ctx context.Context, name cluster.UserName) (*a
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}
-	return s.createLink(ctx, cluster.Token{Name: "invitation", Scope: cluster.ScopeAdmin, User: name, Invited: true}, inviteLife)
+	issuer, life := s.Issuer(ctx, inviteLife)
+	return s.createLink(ctx, cluster.Token{Name: "invitation", Scope: cluster.ScopeAdmin, User: name, Invited: true, Issuer: issuer}, life)
 }
 
 // CreateSession logs a user in with a password. Unknown names and users without a password get the same response as a

@@ -68,6 +68,7 @@ func Apply(s *cluster.State, index uint64, c Command) (*cluster.State, Outcome, 
 	case err != nil:
 		return s, Outcome{}, err
 	}
+	revokeOrphanedCredentials(c.by(), s, d)
 	d.RemoveEmptyProjects(s)
 	out.Index = index
 	return d.State(), out, nil

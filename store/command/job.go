@@ -373,13 +373,13 @@ func (c SetJob) apply(d *cluster.Draft) (Outcome, error) {
 		next.Description, event.Action, event.Text = "Remove job "+string(c.Name), "job.removed", "removed job "+string(c.Name)
 	case len(c.Job.Command) == 0:
 		return Outcome{}, cluster.Invalid("job", refusal).Because("it has no command")
-	case exists && reflect.DeepEqual(old.ManualJob(), c.Job):
+	case exists && reflect.DeepEqual(old.ManualJob(), c.jobSetBy(d, old.ManualJob().SetBy)):
 		return Outcome{}, errUnchanged
 	default:
 		if !exists {
 			old = current.JobProcess()
 		}
-		next.Processes[c.Name] = old.With(cluster.ManualSettings{Job: c.Job})
+		next.Processes[c.Name] = old.With(cluster.ManualSettings{Job: c.jobSetBy(d, c.Actor)})
 		next.Description, event.Action, event.Text = "Set job "+string(c.Name), "job.set", "set job "+string(c.Name)
 	}
 	if err := cluster.ValidateProcesses(next.Processes); err != nil {
@@ -387,4 +387,13 @@ func (c SetJob) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	c.event(d, event)
 	return startRelease(c.By, d, next, nil, nil)
+}
+
+// jobSetBy returns a copy of the job that names its author.
+func (c SetJob) jobSetBy(d *cluster.Draft, actor string) *cluster.ManualJob {
+	job := *c.Job
+	if d.State().Settings().FeatureLevel >= cluster.LevelOrigins {
+		job.SetBy = actor
+	}
+	return &job
 }

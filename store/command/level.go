@@ -153,6 +153,9 @@ func CheckLevel(s *cluster.State, c Command) error {
 // Downgrade returns c without the fields that are newer than the cluster's feature level. A server rejects a whole log
 // entry if it has an unknown field.
 func Downgrade(s *cluster.State, c Command) Command {
+	if s.Settings().FeatureLevel < cluster.LevelOrigins {
+		c = withoutIssuers(c)
+	}
 	if s.Settings().FeatureLevel >= cluster.LevelReservations {
 		return c
 	}
@@ -197,6 +200,9 @@ func (c RaiseFeatureLevel) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if s.FeatureLevel < cluster.LevelAppIDs && c.Level >= cluster.LevelAppIDs {
 		d.AssignAppIDs()
+	}
+	if s.FeatureLevel < cluster.LevelOrigins && c.Level >= cluster.LevelOrigins {
+		assignIssuers(d)
 	}
 	s.FeatureLevel = c.Level
 	d.PutSettings(s)

@@ -9,13 +9,7 @@ import (
 	"paas/cluster"
 )
 
-// A server has the keys to everything.
-func (c CreateJoin) authorize(p permission) error {
-	if c.Join.Server {
-		return p.needOwner()
-	}
-	return nil
-}
+func (c CreateJoin) authorize(p permission) error { return p.need(c.Join.IssuerRole(), "") }
 
 // The owner of an app decides who has a role in it.
 func (c UpdateUser) authorize(p permission) error {

@@ -22,6 +22,11 @@ var addedSinceFormat4 = map[string]string{
 	"command.LinkApp.Followers":    "it needs level 6",
 	"command.UnlinkApp.Keep":       "it needs level 6",
 	"command.RenewedValue.Release": "it needs level 6",
+
+	"cluster.Join.issuer":        "Downgrade removes it below level 6",
+	"cluster.ManualJob.set_by":   "SetJob fills it from level 6 on",
+	"cluster.Token.issuer":       "Downgrade removes it below level 6",
+	"command.RevokeToken.Logout": "Downgrade removes it below level 6",
 }
 
 func TestReleasedCommandsOfFormat4KeepTheirNumbersAndLevels(t *testing.T) {

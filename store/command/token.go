@@ -134,6 +134,9 @@ func (c ExchangeToken) apply(d *cluster.Draft) (Outcome, error) {
 type RevokeToken struct {
 	By
 	ID cluster.TokenID
+	// Logout means that the token revokes itself. What it has issued stays valid, or the first admin could not invite
+	// themselves, log out, and accept the invitation.
+	Logout bool `cbor:",omitempty"`
 }
 
 func (c RevokeToken) apply(d *cluster.Draft) (Outcome, error) {
@@ -141,6 +144,9 @@ func (c RevokeToken) apply(d *cluster.Draft) (Outcome, error) {
 	t, err := s.Token(c.ID)
 	if err != nil {
 		return Outcome{}, err
+	}
+	if c.Logout {
+		keepIssuedBy(d, c.ID)
 	}
 	d.RemoveToken(c.ID)
 	c.event(d, cluster.Event{Action: "token.revoked", Target: string(t.ID), Text: fmt.Sprintf("token %s revoked", t.Name)})

@@ -91,11 +91,20 @@ func changeUser(ctx context.Context, v *web.Visit) (string, error) {
 	return "/people", err
 }
 
-func askRemoveUser(_ context.Context, v *web.Visit) (*web.View, error) {
+func askRemoveUser(ctx context.Context, v *web.Visit) (*web.View, error) {
 	name := v.Request.PathValue("user")
+	users, err := v.API.Users(ctx)
+	if err != nil {
+		return nil, err
+	}
+	text := []string{"This revokes all of the user's sessions and tokens, and the unused invitations and join tokens that they " +
+		"created. Other resources they created are kept."}
+	for _, a := range api.AutomationsOf(users, cluster.UserName(name)) {
+		text = append(text, "Their "+a.Kind+" "+a.Name+" keeps working. To remove it: "+a.Remove)
+	}
 	return web.Confirm(v.ClusterView("", "Users", "/people"),
 		&web.Confirmation{Question: "Remove " + name + "?",
-			Text:   []string{"This revokes all of the user's sessions and tokens. Resources they created are kept."},
+			Text:   text,
 			Action: "/people/" + name + "/remove", Button: "Remove", Keep: "Cancel", Back: "/people", Risky: true},
 		"paas users remove "+name), nil
 }
