@@ -6,6 +6,7 @@ import (
 
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/cluster/format"
 )
 
@@ -36,9 +37,11 @@ type Preview struct {
 	Release cluster.ReleaseVersion `json:"release,omitempty"`
 	Changes []PlanChange           `json:"changes,omitempty"`
 	// Kept lists the variables that a rollback leaves as they are.
-	Kept     []KeptVariable `json:"kept,omitempty"`
-	Moves    []DataMove     `json:"moves,omitempty"`
-	Warnings []string       `json:"warnings,omitempty"`
+	Kept []KeptVariable `json:"kept,omitempty"`
+	// Effects are the risky results of the change. Moves repeats those that need a confirmation; see MovesOf.
+	Effects  effect.List `json:"effects,omitempty"`
+	Moves    []DataMove  `json:"moves,omitempty"`
+	Warnings []string    `json:"warnings,omitempty"`
 	// Replaced is the number of replicas that stop.
 	Replaced int    `json:"replaced,omitempty"`
 	Downtime string `json:"downtime,omitempty" doc:"Why replicas stop before their successors start; omitted if there is no downtime"`

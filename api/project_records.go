@@ -28,6 +28,7 @@ type ProjectRecordService interface {
 // ProjectSummary is the short form of a project or an environment.
 type ProjectSummary struct {
 	Name cluster.ProjectName `json:"name"`
+	ID   cluster.ProjectID   `json:"id,omitempty" doc:"A later project with the same name has another"`
 	// Parent, Review, Cloning, Protected and Template are those of cluster.Project.
 	Parent    cluster.ProjectName    `json:"parent,omitempty"`
 	Review    *cluster.ProjectReview `json:"review,omitempty"`
@@ -68,6 +69,8 @@ type ProjectInfo struct {
 	HasFile bool     `json:"has_file,omitempty"`
 	// HasCommits is set if its remote has a branch or a tag.
 	HasCommits bool `json:"has_commits,omitempty"`
+	// HasFormerConfig is set if a destroyed project of this name has left shared variables.
+	HasFormerConfig bool `json:"has_former_config,omitempty"`
 	// HaltedAt is the app whose release of the shared variables has failed. Later apps keep their old values meanwhile.
 	HaltedAt cluster.AppName `json:"halted_at,omitempty"`
 }
@@ -110,9 +113,10 @@ type CreateProject struct {
 
 // UpdateProject makes exactly one change.
 type UpdateProject struct {
-	Protected *bool             `json:"protected,omitempty"`
-	Add       []cluster.AppName `json:"add,omitempty" maxItems:"200" doc:"Existing apps and databases to add"`
-	Remove    cluster.AppName   `json:"remove,omitempty" doc:"An added app to take out; it keeps running"`
+	Protected     *bool             `json:"protected,omitempty"`
+	Add           []cluster.AppName `json:"add,omitempty" maxItems:"200" doc:"Existing apps and databases to add"`
+	Remove        cluster.AppName   `json:"remove,omitempty" doc:"An added app to take out; it keeps running"`
+	RestoreConfig bool              `json:"restore_config,omitempty" doc:"Take over the shared variables that a destroyed project of this name has left"`
 }
 
 // ProjectAccessService manages the roles in a project. They cover its present and future apps, and its environments.

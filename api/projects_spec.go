@@ -4,6 +4,7 @@ import (
 	"io"
 
 	"paas/cluster"
+	"paas/cluster/effect"
 )
 
 // Project is the desired state of a Compose project. Clients translate the file, so the API takes no YAML.
@@ -88,6 +89,8 @@ type ProjectService struct {
 	// Only the server sets them.
 	CopyOf *cluster.Release `json:"-"`
 	Added  bool             `json:"-"`
+	// Original is the app that a clone copies. Its settings keep their origins. Only the server sets it.
+	Original *cluster.App `json:"-"`
 	// Templates are further variables of that first release. Only the server sets them.
 	Templates ChangeConfig `json:"-"`
 }
@@ -215,16 +218,27 @@ type ApplyService struct {
 // ProjectPlan is the difference between a Project and the cluster. It contains no values of variables or files.
 type ProjectPlan struct {
 	// ID changes with the plan, and with each release of its apps.
-	ID       string              `json:"id"`
-	Project  cluster.ProjectName `json:"project"`
-	Services []ServicePlan       `json:"services"`
-	Notes    []PlanNote          `json:"notes,omitempty"`
+	ID      string              `json:"id"`
+	Project cluster.ProjectName `json:"project"`
+	// Parent is set if the project is an environment, and ParentRoles if users have access to it through that parent.
+	Parent      cluster.ProjectName `json:"parent,omitempty"`
+	ParentRoles bool                `json:"parent_roles,omitempty"`
+	Services    []ServicePlan       `json:"services"`
+	Notes       []PlanNote          `json:"notes,omitempty"`
 	// Refusals prevent the plan from being applied.
 	Refusals []PlanNote `json:"refusals,omitempty"`
 	// Verdict is nil if there are refusals.
 	Verdict *PlanVerdict `json:"verdict,omitempty"`
-	// Moves lists the changes after which a service uses another database or volume.
-	Moves []DataMove `json:"moves,omitempty"`
+	// Effects are the risky results of the plan. Moves repeats those that need a confirmation; see MovesOf.
+	Effects effect.List `json:"effects,omitempty"`
+	Moves   []DataMove  `json:"moves,omitempty"`
+}
+
+// Within reports whether p does no more than the accepted plan with the given ID. The last 2 digits of an ID count the
+// services with downtime, and less downtime needs no new review.
+func (p *ProjectPlan) Within(accepted string) bool {
+	n := len(p.ID) - 2
+	return accepted == p.ID || n > 0 && len(accepted) == len(p.ID) && accepted[:n] == p.ID[:n] && accepted[n:] > p.ID[n:]
 }
 
 // Changed reports whether applying p would change anything.

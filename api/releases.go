@@ -8,6 +8,7 @@ import (
 
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/effect"
 )
 
 // ReleaseService lists releases and goes back to one.
@@ -64,7 +65,40 @@ func (m DataMove) String() string {
 	return fmt.Sprintf("%s of %s moves from %s to %s", m.At, m.App, m.From, m.To)
 }
 
-// DescribeMoves returns the warning for a change with moves.
+// MovesOf returns the effects that need a confirmation. Clients of all versions ask the user about these, and then set
+// MoveData.
+func MovesOf(effects effect.List) (moves []DataMove) {
+	for _, e := range effects {
+		if e.Confirm {
+			moves = append(moves, DataMove{App: e.App, At: e.Subject, From: e.Before, To: e.After})
+		}
+	}
+	return moves
+}
+
+// Risks returns a sentence for each effect that a user should know before confirming a change. An older server sends only
+// the moves.
+func Risks(effects effect.List, moves []DataMove) (all []string) {
+	for _, e := range effects.Risks() {
+		all = append(all, "it "+e.Text)
+	}
+	if effects == nil {
+		for _, m := range moves {
+			all = append(all, m.String())
+		}
+	}
+	return all
+}
+
+// ToConfirm returns the warning for a change with moves.
+func ToConfirm(effects effect.List, moves []DataMove) string {
+	if asked := effects.Where(func(e effect.Effect) bool { return e.Confirm }); asked != nil {
+		return asked.String()
+	}
+	return DescribeMoves(moves)
+}
+
+// DescribeMoves is ToConfirm for the response of a server that sends no effects.
 func DescribeMoves(moves []DataMove) string {
 	var text strings.Builder
 	for _, m := range moves {

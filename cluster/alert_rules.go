@@ -26,6 +26,9 @@ const alertConnections AlertName = "router-connections"
 // alertImageOutdated came with levelUpdates.
 const alertImageOutdated AlertName = "image-outdated"
 
+// alertCommitHeld came with LevelOrigins.
+const alertCommitHeld AlertName = "commit-held"
+
 // DefaultAlertRules returns the built-in rules, which are on by default. An operator's rule replaces the built-in rule
 // of the same name.
 func DefaultAlertRules() []AlertRule { return slices.Clone(defaultAlertRules) }
@@ -58,6 +61,8 @@ var defaultAlertRules = []AlertRule{
 		Summary: "the Git source of {{app}} rejects its credentials or cannot be read; see: paas source -a {{app}}"},
 	{Name: alertProjectSource, Severity: SeverityWarning, For: 10 * time.Minute, Query: `paas_project_source_failing == 1`,
 		Summary: "the Git source of project {{project}} rejects its credentials or cannot be read; see: paas source -p {{project}}"},
+	{Name: alertCommitHeld, Severity: SeverityWarning, Query: `paas_commit_held == 1`,
+		Summary: "a commit of {{source}} waits for approval; see: paas help approve a commit"},
 	{Name: alertImageOutdated, Severity: SeverityWarning, Query: `paas_app_image_outdated == 1`,
 		Summary: "a newer image of {{app}} is available and was not deployed; see: paas updates list -a {{app}}"},
 	{Name: "job-failed", Severity: SeverityWarning, Query: `paas_job_failed == 1`,
@@ -177,6 +182,9 @@ func (s *State) AlertRules() []AlertRule {
 	}
 	if s.Settings().FeatureLevel < levelUpdates {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertImageOutdated })
+	}
+	if s.Settings().FeatureLevel < LevelOrigins {
+		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertCommitHeld })
 	}
 	if s.Settings().FeatureLevel < LevelRedundancy {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == AlertRedundancyLost })

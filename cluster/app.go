@@ -46,7 +46,7 @@ type App struct {
 	// Traffic restricts the requests that reach the app; nil allows all.
 	Traffic *TrafficRules `json:"traffic,omitempty"`
 	// OwnTraffic has the rules that were set by command, without the password, while Traffic includes those of the
-	// current release's paas.toml. It is nil if the release has none.
+	// current release's paas.toml. It is nil if the release has none; see State.CommandTraffic.
 	OwnTraffic *TrafficRules `json:"-" cbor:"own_traffic,omitempty"`
 	// Maintenance is nil unless the app is in maintenance mode. Its replicas keep running.
 	Maintenance *Maintenance `json:"maintenance,omitempty"`
@@ -80,6 +80,8 @@ type App struct {
 	SharedRelease  ReleaseVersion `json:"-" cbor:"shared_release,omitempty"`
 	// Updates is nil unless the app has had an update policy, or its image was checked.
 	Updates *ImageUpdates `json:"-" cbor:"updates,omitempty"`
+	// Rejections identify the code that was rolled back and has not served since, from LevelOrigins on.
+	Rejections []Rejection `json:"-" cbor:"rejections,omitempty"`
 	// DataRollback is the latest rollback with data, or nil.
 	DataRollback *DataRollback `json:"-" cbor:"data_rollback,omitempty"`
 	// Ports are the app's public ports, sorted by protocol and number.

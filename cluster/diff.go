@@ -58,6 +58,11 @@ func (d Diff) Repositories() iter.Seq2[*Repository, *Repository] {
 	return radix.Diff(d.Old.repositories, d.New.repositories)
 }
 
+// Archives yields the archives that changed.
+func (d Diff) Archives() iter.Seq2[*Archive, *Archive] {
+	return radix.Diff(d.Old.archives, d.New.archives)
+}
+
 // VolumesChanged reports whether a volume was written.
 func (d Diff) VolumesChanged() bool { return d.Old.volumes != d.New.volumes }
 

@@ -46,12 +46,16 @@ func (n ProjectName) Validate() error {
 // Project holds what the services of a project share. It exists from LevelDataOwners on, for as long as the project is
 // kept, or has a service, a volume or a backup.
 type Project struct {
+	// ID is "" below LevelOrigins.
+	ID   ProjectID   `json:"id,omitempty"`
 	Name ProjectName `json:"name"`
 	// Secrets has the generated values by variable. They are not part of an app, because data that was initialized or
 	// encrypted with one outlives a failed deployment, and the app itself.
 	Secrets map[string]ProjectSecret `json:"secrets,omitempty"`
 	// Former lists the names under which destroyed services have left their data, sorted.
 	Former []AppName `json:"former,omitempty"`
+	// FormerConfigs are kept for as long as that data, the newest last.
+	FormerConfigs []FormerConfig `json:"former_configs,omitempty"`
 	// Doomed lists the volumes that are destroyed as soon as their replicas have stopped.
 	Doomed []VolumeID `json:"doomed,omitempty"`
 	// FormerParent is the Parent of a destroyed environment. A new environment of it may replace this record.
@@ -65,7 +69,7 @@ type Project struct {
 	Review *ProjectReview `json:"review,omitempty"`
 	// Cloning names the source of a clone until all of its services run.
 	Cloning ProjectName `json:"cloning,omitempty"`
-	// Protected reserves secrets, shells and copies of data for operators.
+	// Protected reserves secrets, shells and data for operators, and prevents the destruction of apps and volumes.
 	Protected bool `json:"protected,omitempty"`
 	// Roles apply to all of the project's apps and environments.
 	Roles map[UserName]Role `json:"roles,omitempty"`
@@ -200,6 +204,9 @@ func (d *Draft) RemoveEmptyProjects(before *State) {
 	for p := range radix.Values(s.projects) {
 		if !p.Kept && len(p.Former) > 0 && len(s.Members(p.Name)) == 0 && !slices.ContainsFunc(p.Former, s.HasData) {
 			radix.Delete(&d.s.projects, p.Name)
+		} else if next := *p; p.FormerConfigs != nil && !slices.ContainsFunc(p.Former, s.HasData) {
+			next.FormerConfigs = nil
+			d.PutProject(next)
 		}
 	}
 }

@@ -132,7 +132,7 @@ func (s *State) Temporary(a *App) bool {
 
 // Protected reports whether an app belongs to a protected project, or may have the data of one. a may be nil.
 func (s *State) Protected(a *App) bool {
-	p := s.ProjectOf(a)
+	p := s.ProjectOf(s.inUseFor(a))
 	return p != nil && s.ProjectProtected(*p) || s.IsRehearsalCopy(a)
 }
 
@@ -143,4 +143,68 @@ func (s *State) ProjectProtected(p Project) bool {
 		p, _ = s.Project(p.Parent)
 	}
 	return p.Protected
+}
+
+// ProtectorOf returns the protected project that has an app of this name, or has data under it: that of a destroyed service,
+// or the other side of a major upgrade. It returns nil if there is none.
+func (s *State) ProtectorOf(name AppName) *Project {
+	if p := s.ProjectOf(s.inUseFor(s.LookupApp(name))); p != nil && s.ProjectProtected(*p) {
+		return p
+	}
+	for p := range s.Projects() {
+		if p.Protected && slices.Contains(p.Former, name) && s.hasLeftovers(name) {
+			return p
+		}
+	}
+	return nil
+}
+
+// inUseFor returns the database that serves in place of a in a major upgrade, and otherwise a, which may be nil.
+func (s *State) inUseFor(a *App) *App {
+	for seen := map[*App]bool{}; a != nil && a.Project == nil && !seen[a]; {
+		if seen[a] = true; a.Upgrade != nil && !a.Upgrade.Serves {
+			a = s.LookupApp(a.Upgrade.Other)
+		} else if a.Successor != "" {
+			a = s.AppWithID(a.Successor)
+		}
+	}
+	return a
+}
+
+// hasLeftovers reports whether a destroyed app has left a volume or a backup under a name.
+func (s *State) hasLeftovers(name AppName) bool {
+	app := s.LookupApp(name)
+	if app == nil {
+		return s.HasData(name)
+	}
+	left := s.LeftBehind(app)
+	return len(left.Archives) > 0 || slices.Contains(slices.Collect(maps.Values(left.Volumes)), true)
+}
+
+// FileKeys returns the variables of an app that its Compose file has set, sorted. A rollback can bring back some that have
+// left the file.
+func (s *State) FileKeys(a *App) []string {
+	if a.Project == nil {
+		return nil
+	}
+	if r, ok := radix.Get(s.releases, releaseKey(a.Name, a.Current)); ok && r.Declaration != nil {
+		return unionOf(a.Project.Owned.Keys, r.Declaration.Keys)
+	}
+	return a.Project.Owned.Keys
+}
+
+// AwaitsRun reports whether a is a service that runs once, such as a migration, and has not succeeded with its image.
+func (s *State) AwaitsRun(a *App) bool {
+	current, ok := radix.Get(s.releases, releaseKey(a.Name, a.Current))
+	if !ok || current.Declaration == nil || !current.Declaration.Once {
+		return false
+	}
+	job := a.Jobs[current.Declaration.Type()]
+	return !slices.ContainsFunc(job.Results, func(run RunResult) bool {
+		if run.Status != RunSucceeded {
+			return false
+		}
+		r, kept := radix.Get(s.releases, releaseKey(a.Name, run.Release))
+		return kept && r.Image.Digest == current.Image.Digest || !kept && job.LastOutcome().Status == RunSucceeded
+	})
 }

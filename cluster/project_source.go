@@ -110,20 +110,11 @@ func (s *State) ReviewEnvironment(parent ProjectName, id ReviewID) *Project {
 	return nil
 }
 
-// OriginalOf returns the service of the parent project that a service of a review environment takes after. For a service
-// that the parent lacks, that is the first one with traffic rules. It returns nil for all other apps.
+// OriginalOf returns the service of the parent project that a service of a review environment takes after. It returns nil if
+// the parent lacks that service, and for all other apps.
 func (s *State) OriginalOf(a *App) *App {
-	p := s.ProjectOf(a)
-	if p == nil || p.Review == nil || a.Project == nil {
-		return nil
-	}
-	if same := s.Members(p.Parent)[a.Project.Service]; same != nil {
-		return same
-	}
-	for _, other := range s.MembersInOrder(p.Parent) {
-		if s.TrafficOf(other) != nil {
-			return other
-		}
+	if p := s.ProjectOf(a); p != nil && p.Review != nil && a.Project != nil {
+		return s.Members(p.Parent)[a.Project.Service]
 	}
 	return nil
 }

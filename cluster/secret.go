@@ -21,6 +21,8 @@ type Secret struct {
 
 	// Shared is the Project.Revision that set a shared variable, and 0 for an app's own.
 	Shared uint64 `cbor:",omitempty"`
+	// Overrides marks a value that a command has set in place of a Compose file's. It stays if the variable leaves the file.
+	Overrides bool `cbor:",omitempty"`
 	// Refers is nil unless the value is a template; see TemplateReferences.
 	Refers []string `cbor:",omitempty"`
 	// Links are the value's references to linked databases, in order. It needs LevelOrigins.

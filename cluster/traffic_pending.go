@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"slices"
 
 	"paas/cluster/radix"
 )
@@ -20,6 +21,8 @@ func (s *State) TrafficOf(a *App) (rules *TrafficRules) {
 	}
 	if original := s.OriginalOf(a); original != nil {
 		rules = s.TrafficOf(original).restrictedBy(s.PendingTraffic(original)).restrictedBy(rules)
+	} else if p := s.ProjectOf(a); p != nil && p.Review != nil {
+		rules = s.strictestTraffic(p.Parent, rules)
 	}
 	if a.Latest == a.Current {
 		return rules
@@ -33,6 +36,37 @@ func (s *State) TrafficOf(a *App) (rules *TrafficRules) {
 		}
 	}
 	return rules
+}
+
+// strictestTraffic returns the rules for a service that only a review environment has. It may be any of the parent's
+// services under a new name, so it admits only the clients that all of them do. own may be nil.
+func (s *State) strictestTraffic(parent ProjectName, own *TrafficRules) *TrafficRules {
+	all := *cmp.Or(own, &TrafficRules{})
+	for _, other := range s.MembersInOrder(parent) {
+		rules := s.TrafficOf(other).restrictedBy(s.PendingTraffic(other))
+		if rules == nil {
+			continue
+		}
+		if rules.SignIn {
+			all.SignIn, all.Except = true, nil
+		}
+		if rules.User != "" {
+			all.User, all.PasswordHash = rules.User, rules.PasswordHash
+		}
+		all.Deny = unionOf(all.Deny, rules.Deny)
+		either := unionOf(all.Allow, rules.Allow)
+		both := slices.DeleteFunc(slices.Clone(either), func(prefix string) bool {
+			return len(all.Allow) > 0 && !PrefixesCover(all.Allow, []string{prefix}) ||
+				len(rules.Allow) > 0 && !PrefixesCover(rules.Allow, []string{prefix})
+		})
+		if all.Allow = both; len(both) == 0 && len(either) > 0 {
+			return &TrafficRules{Deny: []string{"0.0.0.0/0", "::/0"}}
+		}
+	}
+	if all.Empty() {
+		return nil
+	}
+	return &all
 }
 
 // PendingTraffic returns the rules of an app's latest release if that is not live, or else nil.

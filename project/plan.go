@@ -39,6 +39,11 @@ func Plan(ctx context.Context, c Planner, file *compose.Result) (plan *api.Proje
 			return nil, err
 		}
 	}
+	if plan.ParentRoles && !file.NamesProject() {
+		plan.Verdict, plan.Refusals = nil, append(plan.Refusals, api.PlanNote{Key: "name",
+			Text: fmt.Sprintf("%s is an environment of project %s, whose users could read all that this file sets", plan.Project, plan.Parent),
+			Hint: "give this project another name, or select the environment: paas plan -p " + string(plan.Project)})
+	}
 	plan.Notes, plan.Refusals = slices.Concat(file.Notes, plan.Notes), slices.Concat(file.Refusals, plan.Refusals)
 	for _, notes := range [][]api.PlanNote{plan.Notes, plan.Refusals} {
 		for i, n := range notes {

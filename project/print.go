@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/cluster/effect"
 	"paas/project/compose"
 )
 
@@ -38,16 +39,12 @@ func PrintPlan(line func(format string, args ...any), plan *api.ProjectPlan, fil
 			line("%s", text)
 		}
 	}
-	if len(plan.Moves) > 0 {
-		line("")
-		line("Moves to other data:")
-		for _, m := range plan.Moves {
-			line("  %s", m)
-		}
-		line("  No data is copied. To stay with the data in use, name it in the file.")
-	}
+	printEffects(line, plan)
 	if counts[api.ActionKeep] < len(plan.Services) {
 		line("")
+	}
+	if plan.Changed() && plan.Parent != "" {
+		line("%s is an environment of %s, whose roles apply to it.", plan.Project, plan.Parent)
 	}
 	if plan.Changed() {
 		line("Plan %s for project %s: %d to create, %d to update, %d to destroy, %d unchanged.", plan.ID, plan.Project,
@@ -60,6 +57,19 @@ func PrintPlan(line func(format string, args ...any), plan *api.ProjectPlan, fil
 			line("No room for %s.%d of %s: %s", u.Type, u.Slot, u.App, strings.Join(u.Reasons, "; "))
 		}
 		line("%s", Verdict(v))
+	}
+}
+
+func printEffects(line func(string, ...any), plan *api.ProjectPlan) {
+	if risks := api.Risks(plan.Effects, plan.Moves); risks != nil {
+		line("")
+		line("Risky effects:")
+		for _, text := range risks {
+			line("  ! %s", text)
+		}
+	}
+	if plan.Effects.OfKind(effect.MovesData) != nil {
+		line("  No data is copied. To stay with the data in use, name it in the file.")
 	}
 }
 

@@ -264,8 +264,8 @@ func TestAnAgentAppliesAComposeFileButRemovesNothing(t *testing.T) {
 				t.Errorf("want the refusal %q and no change: %v\n%s", reason, err, plan)
 			}
 		}
-		for removed, reason := range map[string]string{"KEY: hunter3, ": "cannot unset variable KEY",
-			"domains: [shop.example.com], ": "cannot remove anything", "volumes: [data:/shared]": "cannot remove the mount at /shared"} {
+		for removed, reason := range map[string]string{"KEY: hunter3, ": "removes variable KEY",
+			"domains: [shop.example.com], ": "cannot remove anything", "volumes: [data:/shared]": "at /shared from shop-migrate"} {
 			refused(fromDisk(strings.Replace(file, removed, "", 1)), reason)
 		}
 		pruned := fromDisk(strings.Replace(file, "  db:\n    x-paas: {managed: {kind: valkey, plan: tiny}}\n", "", 1))

@@ -192,7 +192,7 @@ var bodies = map[string]string{
 	"add-catalog":    `{"name":"acme","url":"none://git.example.com/a","token":"hunter2 x","username":"ci","ca":"","branch":"main"}`,
 	"update-source":  `{"paused":true}`,
 	"create-project": `{"name":"site","adopt":["blog"]}`,
-	"update-project": `{"protected":false,"add":["blog"],"remove":"blog"}`,
+	"update-project": `{"protected":false,"add":["blog"],"remove":"blog","restore_config":false}`,
 	"approve-commit": `{"id":"4f2c9e1d8b7a"}`,
 	"plan-clone":     `{"from":"site","environment":"staging","inherit":["A"],"copy_data":true,"if_plan":"4f2c9e1d8b7a"}`,
 	"plan-promotion": `{"from":"site","to":"none","releases":{"web":1},"anyway":false}`,

@@ -19,6 +19,7 @@ import (
 	"paas/server/children"
 	"paas/server/control"
 	"paas/server/databases"
+	"paas/server/datarefs"
 	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/server/githost"
@@ -103,6 +104,7 @@ func (s *Server) composeData(c Config, deployer *deploy.Deployer, sessions *mesh
 
 // composeBase builds the parts on which the other features depend.
 func (s *Server) composeBase(c Config) error {
+	s.Databases = datarefs.Databases(s.Plane)
 	s.peers = control.NewPeering(s.book, s.dialer, mesh.NewHandover(s.listener.Addr()), s.Log)
 	s.settings = settings.New(s.Plane, s.peers)
 	s.joins = &joinService{Plane: s.Plane, authority: s.trust.authority, alone: c.Alone, dial: c.dial}

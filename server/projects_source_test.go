@@ -102,11 +102,11 @@ func TestACommitThatGainsRightsOrRemovesDataWaits(t *testing.T) {
 	f.must(errorOf(f.client.CreateApp(ctx, api.CreateApp{Name: "shop-admin", Project: "shop"})))
 	whole := committedFile + committedDatabase
 	for reason, text := range map[string]string{
-		"takes a volume from worker":   strings.Replace(whole, `, volumes: ["files:/files"]`, "", 1),
+		"takes volume files at /files from shop-worker": strings.Replace(whole, `, volumes: ["files:/files"]`, "", 1),
 		"changes the plan":             strings.Replace(whole, "plan: tiny", "plan: small", 1),
-		"makes service worker public":  strings.Replace(whole, "build: worker", `build: worker, ports: ["80"]`, 1),
+		"makes shop-worker public":     strings.Replace(whole, "build: worker", `build: worker, ports: ["80"]`, 1),
 		"links worker to billing":      strings.Replace(whole, "build: worker", "build: worker, x-paas: {links: {billing: BILLING_URL}}", 1),
-		"opens a tcp port":             strings.Replace(whole, "build: worker", `build: worker, x-paas: {tcp: [{port: "2222:22", allow: [192.0.2.1]}]}`, 1),
+		"opens TCP port 2222":          strings.Replace(whole, "build: worker", `build: worker, x-paas: {tcp: [{port: "2222:22", allow: [192.0.2.1]}]}`, 1),
 		"takes over app billing":       whole + "  x: {image: a, x-paas: {app: billing}}",
 		"takes over app shop-admin":    whole + "  admin: {image: a}",
 		"the name bank does not begin": whole + "  x: {image: a, x-paas: {app: bank}}",

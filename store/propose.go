@@ -10,7 +10,7 @@ import (
 	"paas/store/command"
 )
 
-// Propose commits c and waits until it is applied here. Errors of command.Authorize and of apply are
+// Propose commits c and waits until it is applied here. Errors of command.Judge and of apply are
 // *cluster.Error of their own kind and have changed nothing. KindUnavailable with
 // code "not_leader", "log_write" or "shutting_down" means that nothing was
 // changed either, so the next leader can be asked; with code "outcome_unknown" c may or
@@ -29,20 +29,29 @@ func (s *Store) propose(ctx context.Context, c command.Command) (command.Outcome
 	if err := command.CheckLevel(s.State(), c); err != nil {
 		return command.Outcome{}, err
 	}
-	data, err := command.EncodeChecked(command.Downgrade(s.State(), c))
-	if err != nil {
-		return command.Outcome{}, err
-	}
 	r := s.raft.Load()
 	if r == nil {
 		return command.Outcome{}, s.unavailable(raft.ErrNotLeader)
+	}
+	c, done, err := s.judge(ctx, r, c)
+	if err != nil {
+		return command.Outcome{}, err
+	}
+	defer done()
+	data, err := command.EncodeChecked(command.Downgrade(s.State(), c))
+	if err != nil {
+		return command.Outcome{}, err
 	}
 	var applied raft.ApplyFuture
 	err = s.await(ctx, func() error {
 		applied = r.Apply(data, 0)
 		return applied.Error()
 	})
+	if err != nil && ctx.Err() != nil && command.Judged(c) {
+		s.readTerm.Store(0) // c may still commit, so the next check waits for a barrier
+	}
 	if errors.Is(err, raft.ErrLeadershipLost) {
+		done()
 		return s.settle(ctx, r, applied.Index(), data)
 	}
 	if err != nil {

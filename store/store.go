@@ -62,6 +62,7 @@ type Store struct {
 	caughtUp chan struct{} // closed by closeCaughtUp
 
 	caughtUpOnce sync.Once
+	judging      chan struct{} // capacity 1; full from the check of a command until it is applied
 
 	mu       sync.Mutex
 	started  bool           // Run or Close was called
@@ -92,6 +93,7 @@ func newStore(c Config, st *stores) *Store {
 	return &Store{
 		cfg: c, stores: st, view: v, fsm: &fsm{view: v, applied: c.Applied},
 		leaders: make(chan bool, 1), gone: make(chan struct{}), lead: newLead(), caughtUp: make(chan struct{}),
+		judging: make(chan struct{}, 1),
 	}
 }
 

@@ -41,6 +41,8 @@ type Actor struct {
 	Protected map[cluster.AppName]bool `json:"protected,omitempty"`
 	// OneProject keeps a role in a project from covering its environments.
 	OneProject bool `json:"-"`
+	// ProjectIDs has the projects in which the actor has a role, as they were when the request began.
+	ProjectIDs map[cluster.ProjectName]cluster.ProjectID `json:"-"`
 	// Platform marks the control plane itself, which no permission limits.
 	Platform bool `json:"-"`
 }
@@ -117,6 +119,9 @@ func (a Actor) NeedProject(role cluster.Role, p cluster.Project) error {
 // RoleIn returns a's role in a project.
 func (a Actor) RoleIn(p cluster.Project) cluster.Role {
 	rights := a.grantedRights()
+	if id := a.ProjectIDs[p.Name]; id != "" && p.ID != "" && id != p.ID { // the name has passed to another project
+		return rights.InProject(p.Parent)
+	}
 	if a.OneProject {
 		return rights.InProject(p.Name)
 	}

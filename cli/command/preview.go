@@ -50,8 +50,8 @@ func PreviewLines(p *api.Preview) (lines []string) {
 	for _, k := range p.Kept {
 		line("=", "env", k.Name+" stays, because "+k.Reason)
 	}
-	for _, m := range p.Moves {
-		line("!", "data", m.String())
+	for _, text := range api.Risks(p.Effects, p.Moves) {
+		line("!", "effect", text)
 	}
 	for _, l := range p.Data.Lines() {
 		line(l.Sign, "data", l.Text)

@@ -55,6 +55,9 @@ func printPromotion(o *display.Output, plan *api.PromotionPlan) {
 		for _, c := range s.Preview.Changes {
 			o.Printf("    %s %-12s %s\n", c.Sign(), c.Subject, display.Visible(c.Text))
 		}
+		for _, text := range api.Risks(s.Preview.Effects, s.Preview.Moves) {
+			o.Printf("    ! %-12s %s\n", "effect", display.Visible(text))
+		}
 		if s.Preview.Downtime != "" {
 			o.Printf("    with downtime: %s\n", s.Preview.Downtime)
 		}

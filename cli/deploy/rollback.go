@@ -114,7 +114,7 @@ func confirmRollback(ctx context.Context, in *command.Invocation, request api.Ro
 		in.Out.Notef("%s\n", strings.Join(command.PreviewLines(p), "\n"))
 	}
 	if request.MoveData = len(p.Moves) > 0; request.MoveData {
-		err = in.ConfirmName(ctx, string(in.App), api.DescribeMoves(p.Moves))
+		err = in.ConfirmName(ctx, string(in.App), api.ToConfirm(p.Effects, p.Moves))
 	} else if !request.Again {
 		what := "Code and config are rolled back; data is not changed."
 		if request.KeepConfig {

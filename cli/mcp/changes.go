@@ -128,7 +128,11 @@ func (s *server) release(ctx context.Context, in inApp, change func(context.Cont
 	return s.perform(ctx, []cluster.AppName{app}, func(ctx context.Context, op *operation) error {
 		res, err := change(ctx, app)
 		if err == nil && res.Deployment == "" {
-			op.update(func(o *outcome) { o.Next = "nothing was restarted; if the app is not running yet, call deploy" })
+			next := "deploy"
+			if info, err := s.client.App(ctx, app); err == nil && info.Project != nil && !info.Project.Adopted {
+				next = "plan and apply, because its Compose file has its settings"
+			}
+			op.update(func(o *outcome) { o.Next = "nothing was restarted; if the app is not running yet, call " + next })
 		}
 		return cmp.Or(err, s.follow(ctx, op, res))
 	})

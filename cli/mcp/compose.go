@@ -63,7 +63,7 @@ func refusalOf(plan *api.ProjectPlan) error {
 	if err := project.Refusal(plan); err != nil || len(plan.Moves) == 0 {
 		return err
 	}
-	return cluster.Conflict("plan_refused", "the project cannot be applied by an agent").Because("%s", api.DescribeMoves(plan.Moves)).
+	return cluster.Conflict("plan_refused", "the project cannot be applied by an agent").Because("%s", api.ToConfirm(plan.Effects, plan.Moves)).
 		WithHint("ask the user to confirm it: paas apply")
 }
 

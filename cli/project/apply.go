@@ -55,12 +55,13 @@ func apply(ctx context.Context, in *command.Invocation) error {
 	if err := project.Refusal(plan); err != nil {
 		return err
 	}
-	if id := in.String("plan"); in.IsSet("plan") && id != plan.ID {
+	if id := in.String("plan"); in.IsSet("plan") && !plan.Within(id) {
 		return cluster.Conflict("plan_stale", "nothing was applied").Because("the plan is now %s, not %.20q", plan.ID, id).
 			WithHint("review the new plan: paas plan")
 	}
-	if file.Project.MoveData = len(plan.Moves) > 0; file.Project.MoveData {
-		err = in.ConfirmName(ctx, string(plan.Project), api.DescribeMoves(plan.Moves))
+	// A plan does not know the effects of an image that is yet to be built, so --confirm also counts without moves.
+	if file.Project.MoveData = len(plan.Moves) > 0 || in.String("confirm") == string(plan.Project); file.Project.MoveData {
+		err = in.ConfirmName(ctx, string(plan.Project), api.ToConfirm(plan.Effects, plan.Moves))
 	} else if plan.Changed() && !in.IsSet("plan") {
 		err = in.Confirm(ctx, "Apply this plan?")
 	}

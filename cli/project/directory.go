@@ -50,7 +50,7 @@ func (p *Planned) Apply(ctx context.Context) error {
 		return err
 	}
 	if len(p.Plan.Moves) > 0 {
-		return cluster.Conflict("data_move", "nothing was applied").Because("%s", api.DescribeMoves(p.Plan.Moves)).
+		return cluster.Conflict("data_move", "nothing was applied").Because("%s", api.ToConfirm(p.Plan.Effects, p.Plan.Moves)).
 			WithHint("apply the file first: paas apply -f FILE --confirm " + string(p.Plan.Project))
 	}
 	return newApplier(p.in, localPlan{p.Plan, p.File.LocalFiles}).apply(ctx, p.File)

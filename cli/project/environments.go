@@ -141,7 +141,9 @@ func approveCommit(ctx context.Context, in *command.Invocation) error {
 			in.Out.Printf("  %s\n", display.Visible(reason))
 		}
 		in.Out.Printf("\n")
-		printPlan(in.Out, localPlan{ProjectPlan: held.Plan})
+		plan := *held.Plan
+		plan.Effects, plan.Moves = nil, nil // the reasons include them
+		printPlan(in.Out, localPlan{ProjectPlan: &plan})
 	}
 	id := in.String("plan")
 	switch {

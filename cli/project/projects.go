@@ -38,8 +38,9 @@ func ProjectsVerb() *command.Verb {
 			verb("add", "NAME APP...", "add existing apps and databases to a project", command.Arity{Min: 2, Max: -1}, addApps),
 			verb("remove", "NAME APP", "take an added app out of a project; it keeps running", command.Arity{Min: 2, Max: 2}, removeApp),
 			cloneVerb(), diffVerb(), approveVerb(),
-			verb("protect", "NAME", "reserve secrets, shells and copies of data for operators", command.One, protect(true)),
+			verb("protect", "NAME", "reserve secrets, shells and data for operators, and prevent destruction", command.One, protect(true)),
 			verb("unprotect", "NAME", "lift the protection of a project", command.One, protect(false)),
+			verb("restore-config", "NAME", "take over the shared variables of a destroyed project of this name", command.One, restoreConfig),
 			{Name: "destroy", Aliases: []string{"delete"}, Args: "NAME", Takes: command.One, Summary: "permanently delete a project with its apps",
 				Needs: command.NeedsServer, Run: destroyProject,
 				About: "Destroys all apps and databases of the project, and its review environments. Their volumes are kept unless\n" +
@@ -117,6 +118,9 @@ func createProject(ctx context.Context, in *command.Invocation) error {
 	err = in.Print(info, func(o *display.Output) {
 		o.Done("created project %s with %s", name, format.Count(len(info.Services), "service"))
 	})
+	if info.HasFormerConfig {
+		in.Out.Notef("  a destroyed project of this name has left shared variables; to use them: paas projects restore-config %s\n", name)
+	}
 	linked := false
 	if err == nil && len(info.Services) == 0 && !in.Bool("no-remote") {
 		linked, err = deploy.LinkNewProject(ctx, in, info)
@@ -138,6 +142,10 @@ func update(ctx context.Context, in *command.Invocation, change api.UpdateProjec
 		return err
 	}
 	return in.Print(info, func(o *display.Output) { o.Done("project %s %s", name, done) })
+}
+
+func restoreConfig(ctx context.Context, in *command.Invocation) error {
+	return update(ctx, in, api.UpdateProject{RestoreConfig: true}, "has the shared variables of the destroyed project, except where it had its own")
 }
 
 func addApps(ctx context.Context, in *command.Invocation) error {

@@ -26,6 +26,8 @@ func printStatus(in *command.Invocation, s *api.SourceStatus) error {
 		}
 		if last := s.Source.Last; last != nil && last.State == cluster.CommitFailed && last.Build != "" {
 			o.Next(fmt.Sprintf("paas builds log %s -a %s", last.Build, s.App))
+		} else if last != nil && last.State == cluster.CommitHeld && s.Project == "" {
+			o.Next(fmt.Sprintf("git checkout %.12s", last.Commit), "paas deploy -a "+string(s.App))
 		} else if last != nil && last.State == cluster.CommitHeld {
 			o.Next("paas projects approve " + string(s.Project))
 		}

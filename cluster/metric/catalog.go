@@ -77,6 +77,7 @@ const (
 	AppImageOutdated     = "paas_app_image_outdated"
 	SourceFailing        = "paas_source_failing"
 	ProjectSourceFailing = "paas_project_source_failing"
+	CommitHeld           = "paas_commit_held"
 	JobFailed            = "paas_job_failed"
 	JobLate              = "paas_job_late_seconds"
 	JobDuration          = "paas_job_duration_seconds"
@@ -178,6 +179,7 @@ var metrics = []Metric{
 	{AppImageOutdated, "gauge", "1 if an app with an update policy has a newer image that the policy did not deploy, else 0"},
 	{SourceFailing, "gauge", "1 if the latest check of an app's Git source failed or its token is rejected, else 0"},
 	{ProjectSourceFailing, "gauge", "The same for the Git source of a project"},
+	{CommitHeld, "gauge", "1 while the latest commit of an app's or a project's Git source waits for approval"},
 	{JobFailed, "gauge", "1 if the latest run of a job failed, timed out or was lost, else 0"},
 	{JobLate, "gauge", "Time since a job was due without a run starting, in seconds"},
 	{JobDuration, "gauge", "Duration of the latest run of a job, in seconds"},

@@ -162,6 +162,7 @@ func (s Decider) changes(by command.By, st *cluster.State, app *cluster.App, in 
 					key, app.Name, p.Name))
 		}
 	}
+	releaseplan.MarkOverrides(st, app, set)
 	cmd := &command.ChangeConfig{By: by, App: app.Name}
 	if cmd.Set, cmd.Unset, err = s.FallBackToShared(st, app, set, in.Unset); err != nil {
 		return nil, err

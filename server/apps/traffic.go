@@ -106,9 +106,9 @@ func onlyRemoves(in api.ChangeTraffic) bool {
 
 // notesOn returns warnings about surprising effects of changed rules.
 func notesOn(ctx context.Context, st *cluster.State, app *cluster.App, info *api.TrafficInfo, was cluster.TrafficRules) (notes []string) {
-	if r, err := st.Release(app.Name, app.Current); err == nil && r.Processes[cluster.ProcessWeb].Traffic != nil &&
-		!info.With(was, was).Equal(was.With(was, was)) {
-		notes = append(notes, "the next deployment will replace this with the rules in [process.web.traffic] of paas.toml")
+	next := st.CommandTraffic(app).AfterCommand(was, info.TrafficRules).WithFile(st.FileTraffic(app))
+	if st.FileTraffic(app) != nil && !info.With(was, was).Equal(was.With(was, was)) && next.With(was, was).Since(info.With(was, was), "") != "" {
+		notes = append(notes, "the next deployment will replace this with the rules in [process.web.traffic] of paas.toml or x-paas")
 	}
 	if was.PasswordHash != "" && info.User != "" && info.PasswordHash != was.PasswordHash {
 		notes = append(notes, "the old password is no longer valid: browsers will prompt for the new one")
@@ -125,7 +125,7 @@ func notesOn(ctx context.Context, st *cluster.State, app *cluster.App, info *api
 // signInNotes returns warnings about other settings that undo or bypass sign-in.
 func signInNotes(st *cluster.State, app *cluster.App, now, was cluster.TrafficRules) (notes []string) {
 	changed := now.SignIn != was.SignIn || !slices.Equal(now.Except, was.Except)
-	if r, err := st.Release(app.Name, app.Current); changed && err == nil && r.Processes[cluster.ProcessWeb].Traffic.RequiresSignIn() {
+	if changed && !now.SignIn && st.FileTraffic(app).RequiresSignIn() {
 		notes = append(notes, "the next deployment will restore sign_in and except from paas.toml or x-paas")
 	}
 	if !now.SignIn {

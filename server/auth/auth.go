@@ -52,6 +52,13 @@ func ActorOf(st *cluster.State, t *cluster.Token) rest.Actor {
 			}
 		}
 	}
+	for name := range a.EffectiveRights().Projects {
+		if a.ProjectIDs == nil {
+			a.ProjectIDs = map[cluster.ProjectName]cluster.ProjectID{}
+		}
+		p, _ := st.Project(name)
+		a.ProjectIDs[name] = p.ID
+	}
 	if a.EffectiveRights().Role < cluster.RoleOperator {
 		a.Protected = protectedApps(st)
 	}
@@ -61,8 +68,14 @@ func ActorOf(st *cluster.State, t *cluster.Token) rest.Actor {
 // protectedApps returns the value for rest.Actor.Protected.
 func protectedApps(st *cluster.State) (all map[cluster.AppName]bool) {
 	for p := range st.Projects() {
-		if p.Protected {
-			all = map[cluster.AppName]bool{}
+		if !p.Protected {
+			continue
+		}
+		all = cluster.CloneConfig(all)
+		for _, name := range p.Former {
+			if st.ProtectorOf(name) != nil {
+				all[name] = true
+			}
 		}
 	}
 	if all == nil {

@@ -13,6 +13,8 @@ import (
 // By returns the author of a change that the actor of ctx asks for. The store checks that actor's permission.
 func (p *Plane) By(ctx context.Context) command.By {
 	b := p.CleanupBy(ctx)
+	b.Terms = new(termsOf(ctx))
+	b.Terms.Databases = p.Databases
 	// Loops and public routes have no actor, and a sign-in has one that only names the user for the audit log.
 	if a := rest.ActorFrom(ctx); !a.Platform && (a.Token != "" || a.Scope != cluster.ScopeNone || a.Rights != nil) {
 		b.Caller = &caller{a}
@@ -35,10 +37,10 @@ func AsPlatform(ctx context.Context) context.Context {
 	return rest.WithActor(ctx, rest.Actor{Name: "paas", Scope: cluster.ScopeAdmin, Platform: true})
 }
 
-// AsDeveloperOf returns ctx for work that a commit starts. The control plane is its actor, but has only the rights of a
-// developer of app.
+// AsDeveloperOf returns ctx for unattended work, such as a commit. The control plane is its actor, but has only the rights
+// of a developer of app.
 func AsDeveloperOf(ctx context.Context, app *cluster.App) context.Context {
-	return rest.WithActor(ctx, rest.Actor{Name: "paas", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{app.Name},
+	return rest.WithActor(Unattended(ctx), rest.Actor{Name: "paas", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{app.Name},
 		AppNames: map[cluster.AppID]cluster.AppName{app.Identity(): app.Name}})
 }
 

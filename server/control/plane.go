@@ -10,6 +10,7 @@ import (
 
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/cluster/setting"
 	"paas/identity"
 	"paas/server/outgoing"
@@ -53,6 +54,8 @@ type Plane struct {
 	Sealer *identity.Sealer
 	Log    *slog.Logger
 	Self   cluster.NodeID
+	// Databases tells the store which databases a release uses. It is set before the features start, or stays nil.
+	Databases effect.Databases
 
 	config    Config
 	term      *leaderTerm
@@ -155,7 +158,11 @@ func (p *Plane) AppURL(st *cluster.State, app cluster.AppName) string {
 	} else if err == nil && st.PrivateChild(a) {
 		return string(app.PrivateHost())
 	} else if err == nil && (a.Project != nil || a.IsReview()) {
-		if r, err := st.Release(app, a.Current); err == nil && r.Declaration != nil && r.Declaration.Type() != cluster.ProcessWeb {
+		target := a.Current
+		if x := st.ActiveDeployment(app); x != nil {
+			target = x.Release
+		}
+		if r, err := st.Release(app, target); err == nil && r.Declaration != nil && r.Declaration.Type() != cluster.ProcessWeb {
 			return string(app.PrivateHost())
 		}
 	}

@@ -30,7 +30,9 @@ func AsMemberOf(ctx context.Context, st *cluster.State, name cluster.ProjectName
 	for _, app := range st.Members(name) {
 		rights.Apps[app.Name], a.AppNames[app.Identity()] = role, app.Name
 	}
-	return rest.WithActor(ctx, a)
+	project, _ := st.Project(name)
+	a.ProjectIDs = map[cluster.ProjectName]cluster.ProjectID{name: project.ID}
+	return rest.WithActor(Unattended(ctx), a)
 }
 
 // RecordReveal records that the caller has read something secret of a project, after their role was checked. What cannot

@@ -1,7 +1,6 @@
 package datarefs
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -122,26 +121,6 @@ func TestARollbackKeepsTheVariablesThatChooseData(t *testing.T) {
 	} {
 		if reason := withLinks().reasonToKeep(c.key, converted(c.key, c.now), converted(c.key, c.then)); (reason != "") != c.kept {
 			t.Errorf("%s from %q to %q: the reason to keep it is %q", c.key, c.now.Reveal(), c.then.Reveal(), reason)
-		}
-	}
-}
-
-func TestOnlyAReplacementOfDataIsAMove(t *testing.T) {
-	for _, c := range []struct {
-		before, after uses
-		want          string
-	}{
-		{uses{"/a": "x"}, uses{"/a": "x", "/b": "y"}, "[]"},
-		{uses{"/a": "x", "/b": "y"}, uses{"/a": "x"}, "[]"},
-		{uses{"/a": "x"}, uses{"/b": "x"}, "[]"},
-		{uses{"/a": "x"}, uses{"/a": "y"}, "[/a of blog moves from x to y]"},
-		{uses{"/a": "x"}, uses{"/b": "y"}, "[/a of blog moves from x to y at /b]"},
-		{uses{"/a": "x", "/b": "y"}, uses{"/a": "y", "/b": "x"}, "[/a of blog moves from x to y /b of blog moves from y to x]"},
-		{uses{"HOST": "x"}, uses{"HOST": ""}, "[HOST of blog moves from x to another database]"},
-		{uses{"URL": unmanagedDatabase + "host"}, uses{"URL": "x"}, "[URL of blog moves from an unmanaged database to x]"},
-	} {
-		if got := fmt.Sprint(compare("blog", c.before, c.after)); got != c.want {
-			t.Errorf("%v to %v: got %s, want %s", c.before, c.after, got, c.want)
 		}
 	}
 }

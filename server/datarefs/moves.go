@@ -1,13 +1,11 @@
 package datarefs
 
 import (
-	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
-	"paas/api"
 	"paas/cluster"
+	"paas/cluster/effect"
+	"paas/server/control"
 )
 
 // otherDatabase stands for a value that refers to no managed database.
@@ -21,35 +19,8 @@ const databaseSchemes = `(?:postg|mysql|mariadb|redis|valkey|mongodb|sqlserver|m
 
 var databaseURLRE = cluster.Pattern(`^(?:jdbc:)?` + databaseSchemes + `(?:.*@)?([^?;]*)`)
 
-func withoutAddress(data string) string {
-	if strings.HasPrefix(data, unmanagedDatabase) {
-		return unmanagedDatabase
-	}
-	return data
-}
-
 // uses maps variables or paths to the data that they refer to, which is "" for none.
 type uses map[string]string
-
-func (u uses) has(data string) bool { return slices.Contains(slices.Collect(maps.Values(u)), data) }
-
-// Moves compares the app's current release with next, of which it reads Config, Files and Mounts. Mounts is nil if they
-// do not change. An app that has never been live has no moves.
-func (r *Resolver) Moves(next *cluster.Release) ([]api.DataMove, error) {
-	current, _ := r.st.Release(r.app.Name, r.app.Current)
-	if current == nil {
-		return nil, nil
-	}
-	before, err := r.databases(current)
-	if err != nil {
-		return nil, err
-	}
-	after, err := r.databases(next)
-	if err != nil {
-		return nil, err
-	}
-	return append(compare(r.app.Name, before, after), VolumeMoves(r.st, r.app.Name, next.Mounts)...), nil
-}
 
 // databases returns the databases in the variables and files of a release.
 func (r *Resolver) databases(release *cluster.Release) (uses, error) {
@@ -64,67 +35,28 @@ func (r *Resolver) databases(release *cluster.Release) (uses, error) {
 	return all, err
 }
 
-// VolumeMoves compares the mounts of an app with next, which is nil if they do not change. It ignores the replacement of
-// a volume that has never been used.
-func VolumeMoves(st *cluster.State, app cluster.AppName, next *cluster.MountSet) []api.DataMove {
-	if next == nil {
-		return nil
+// Databases returns the function through which effects see the databases of a release.
+func Databases(p *control.Plane) effect.Databases {
+	return func(st *cluster.State, app *cluster.App, release *cluster.Release) (effect.Uses, error) {
+		r, err := NewResolver(p, st, app)
+		if err != nil {
+			return nil, err
+		}
+		found, err := r.databases(release)
+		all := effect.Uses{}
+		for at, name := range found {
+			if address, unmanaged := strings.CutPrefix(name, unmanagedDatabase); unmanaged {
+				all[at] = effect.Data{Name: unmanagedDatabase, Address: address, External: r.isExternal(address)}
+			} else {
+				all[at] = effect.Data{Name: name}
+			}
+		}
+		return all, err
 	}
-	now := slices.DeleteFunc(st.MountSetOf(app).All, func(m cluster.ServiceMount) bool {
-		v := st.VolumeMountedBy(app, m.Volume)
-		return v != nil && !v.Written
-	})
-	return compare(app, volumes(st, app, now), volumes(st, app, next.All))
 }
 
-func volumes(st *cluster.State, app cluster.AppName, mounts []cluster.ServiceMount) uses {
-	all := uses{}
-	for v := range st.Volumes() {
-		for _, m := range mounts {
-			if m.Volume != v.ID {
-				continue
-			}
-			name := "volume " + string(v.Name)
-			if v.App != app {
-				name += " of " + string(v.App)
-			}
-			if other := all[m.Path]; other != "" && !strings.HasSuffix(other, name) { // of another process type
-				name = other + " and " + name
-			}
-			all[m.Path] = name
-		}
-	}
-	return all
-}
-
-// compare returns the places at which the data changes. Data that is dropped while new data appears at another place is
-// a move too, but adding or dropping alone is not.
-func compare(app cluster.AppName, before, after uses) (moves []api.DataMove) {
-	var added []string
-	for _, at := range slices.Sorted(maps.Keys(after)) {
-		if data := after[at]; before[at] == "" && data != "" && !before.has(data) {
-			added = append(added, fmt.Sprintf("%s at %s", withoutAddress(data), at))
-		}
-	}
-	for _, at := range slices.Sorted(maps.Keys(before)) {
-		from := before[at]
-		to, stays := after[at]
-		switch {
-		case from == "" || from == to:
-		case stays:
-			if to == "" || withoutAddress(to) == unmanagedDatabase {
-				to = otherDatabase
-			}
-			moves = append(moves, api.DataMove{App: app, At: at, From: withoutAddress(from), To: to})
-		case !after.has(from) && len(added) > 0:
-			moves = append(moves, api.DataMove{App: app, At: at, From: withoutAddress(from), To: added[0]})
-		}
-	}
-	return moves
-}
-
-// Unconfirmed returns the error for moves that the user has not confirmed. command is the one that confirms them.
-func Unconfirmed(moves []api.DataMove, command string) error {
-	return cluster.Conflict("data_move", "nothing was changed").Because("%s", api.DescribeMoves(moves)).
-		WithHint("if that is intended, confirm it: " + command)
+// isExternal reports whether HOST:PORT/PATH names a database outside the app's container and project.
+func (r *Resolver) isExternal(address string) bool {
+	host, _, _ := strings.Cut(wordRE().FindString(address), ":")
+	return strings.Contains(host, ".") && !strings.HasPrefix(host, "127.") && !r.isLinked(host)
 }

@@ -118,7 +118,7 @@ func (p *plan) planCode(ctx context.Context, in api.DataRollback) (err error) {
 		}
 	}
 	if len(code.Moves) > 0 {
-		return refused().Because("%s", api.DescribeMoves(code.Moves)).
+		return refused().Because("%s", api.ToConfirm(code.Effects, code.Moves)).
 			WithHint(fmt.Sprintf("confirm that in a rollback of the code first: paas rollback %s -a %s", to, name))
 	}
 	for _, k := range code.Kept {

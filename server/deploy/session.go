@@ -9,6 +9,7 @@ import (
 	"paas/api"
 	"paas/builder/registry"
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/server/control"
 	"paas/server/releaseplan"
 )
@@ -129,6 +130,9 @@ func (s *Session) Release(ctx context.Context, a *releaseplan.Artifact, o releas
 	for _, text := range plan.Steps {
 		s.Report.Step("%s", text)
 	}
+	for _, e := range plan.Effects.Risks() {
+		s.Report.Warn("this release " + e.Text)
+	}
 	for _, text := range plan.Warnings {
 		s.Report.Warn(text)
 	}
@@ -146,6 +150,9 @@ func (s *Session) commit(ctx context.Context, a *releaseplan.Artifact, o release
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
 	plan, err := s.Plan(ctx, a, o)
+	if err == nil { // the store would refuse the release only after the commands that precede it
+		err = effect.ConfirmWith(s.d.By(ctx).Terms.Check(plan.Effects), s.confirmation())
+	}
 	if err == nil && len(plan.Before) > 0 {
 		for _, c := range plan.Before {
 			if _, err := s.propose(ctx, c); err != nil {
@@ -164,6 +171,14 @@ func (s *Session) commit(ctx context.Context, a *releaseplan.Artifact, o release
 	s.Result.Release, s.Result.Deployment = out.Release, out.Deployment
 	s.d.Log.Info("release created", "app", string(s.App.Name), "release", out.Release.String(), "deployment", string(out.Deployment))
 	return plan, nil
+}
+
+// confirmation returns the command that accepts the side effects of a release.
+func (s *Session) confirmation() string {
+	if s.App.Project != nil && !s.App.Project.Adopted {
+		return "paas apply --confirm " + string(s.App.Project.Name)
+	}
+	return "paas deploy -a " + string(s.App.Name)
 }
 
 // Finish reports the result of a deployment, and returns it with an error that users understand.

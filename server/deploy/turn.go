@@ -77,7 +77,7 @@ func (d *Deployer) Change(
 		return res, err
 	}
 	out, err := d.Store.Propose(ctx, cmd)
-	res.Release, res.Deployment = out.Release, out.Deployment
+	res.Release, res.Deployment, res.URL = out.Release, out.Deployment, d.AppURL(d.Store.State(), name)
 	return res, err
 }
 

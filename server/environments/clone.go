@@ -235,8 +235,8 @@ func (c cloneClient) PrepareProject(ctx context.Context, in api.Project, send fu
 func (c *clone) configure(ctx context.Context, s *api.ProjectService) error {
 	from := c.members[s.Name]
 	changes := []command.Command{command.ArrangeService{By: c.By(ctx), App: s.App, Paused: pausedTypes(from, s.CopyOf)}}
-	if from.Traffic != nil {
-		changes = append(changes, command.SetTraffic{By: c.By(ctx), App: s.App, Rules: from.Traffic})
+	if own := c.st.CommandTraffic(from); !own.Empty() { // the release brings those of the file
+		changes = append(changes, command.SetTraffic{By: c.By(ctx), App: s.App, Rules: &own})
 	}
 	for _, change := range changes {
 		if _, err := c.Store.Propose(ctx, change); err != nil {

@@ -76,7 +76,7 @@ func cloneName(source cluster.Project, in api.CloneProject) cluster.ProjectName 
 func (c *clone) describeService(s *api.ProjectService) {
 	app := c.members[s.Name]
 	c.project.Revision = max(c.project.Revision, app.Project.Revision)
-	if s.Added = app.Project.Adopted; s.Database != nil {
+	if s.Added, s.Original = app.Project.Adopted, app; s.Database != nil {
 		return
 	}
 	s.Image, s.Declaration, s.Env, s.Files, s.Networks, s.Links = "", nil, nil, nil, nil, nil

@@ -11,6 +11,7 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/server/control"
 )
 
@@ -48,9 +49,8 @@ func (m *Manager) PlanPromotion(ctx context.Context, in api.PromoteProject) (*ap
 	for _, to := range st.MembersInOrder(in.To) {
 		s := promotionOf(st, in, sources[to.Project.Service], to)
 		delete(sources, s.Service)
-		if s.Skipped == "" {
-			request := api.PreviewRequest{Promote: &api.Promote{From: s.From, Release: s.Release, Anyway: in.Anyway}}
-			if s.Preview, err = m.services.Previews.Preview(ctx, s.To, request); err != nil {
+		if s.Skipped == "" && s.Preview == nil {
+			if err := m.preview(ctx, in, plan, &s); err != nil {
 				return nil, ofService(err, in, s.Service)
 			}
 		}
@@ -66,6 +66,23 @@ func (m *Manager) PlanPromotion(ctx context.Context, in api.PromoteProject) (*ap
 		}
 	}
 	return plan, nil
+}
+
+// preview completes the promotion of a service that follows those of plan. It skips one whose image is newer in the target,
+// because the environment has only missed an update.
+func (m *Manager) preview(ctx context.Context, in api.PromoteProject, plan *api.PromotionPlan, s *api.ServicePromotion) error {
+	p, err := m.services.Previews.Preview(ctx, s.To, api.PreviewRequest{Promote: &api.Promote{From: s.From, Release: s.Release, Anyway: in.Anyway}})
+	if err != nil {
+		return err
+	}
+	if older := p.Effects.OfKind(effect.Downgrades); older != nil {
+		s.Release, s.Skipped = 0, fmt.Sprintf("%s; to do that: paas promote %s %s", older, s.From, s.To)
+		return nil
+	}
+	earlier := plan.Releases()
+	p.Effects = p.Effects.Where(func(e effect.Effect) bool { return e.Kind != effect.SkipsMigration || earlier[e.Subject] == 0 })
+	s.Preview = p
+	return effect.ConfirmWith(m.By(ctx).Terms.Check(p.Effects), fmt.Sprintf("paas apply -p %s --confirm %[1]s", in.To))
 }
 
 // promotionOf decides whether a service gets a release. from may be nil.
@@ -87,10 +104,13 @@ func promotionOf(st *cluster.State, in api.PromoteProject, from, to *cluster.App
 		s.Skipped = "it was not chosen"
 	case version == 0:
 		s.Skipped = string(from.Name) + " has not been deployed"
-	case promoted != nil && current != nil && promoted.Image.Digest == current.Image.Digest:
-		s.Skipped = "it runs that image already"
-	default:
+	case promoted == nil || current == nil || promoted.Image.Digest != current.Image.Digest:
 		s.Release = version
+	case st.AwaitsRun(to):
+		run := api.PlanChange{Op: api.OpAdd, Subject: "run", Text: "again, because it has not succeeded with that image"}
+		s.Release, s.Preview = version, &api.Preview{App: to.Name, Changes: []api.PlanChange{run}}
+	default:
+		s.Skipped = "it runs that image already"
 	}
 	return s
 }
@@ -116,11 +136,14 @@ func (m *Manager) Promote(ctx context.Context, r *control.Report, in api.Promote
 		return err
 	}
 	for _, s := range plan.Services {
-		if s.Skipped == "" {
+		if s.Skipped != "" {
+			continue
+		}
+		if s.Preview.Release != 0 {
 			request := api.Promote{From: s.From, Release: s.Release, Anyway: in.Anyway}
 			_, err = m.services.Releases.Promote(ctx, s.To, request, r.Prefixed(s.Service))
 		}
-		if _, chosen := in.Releases[s.Service]; err == nil && (s.Skipped == "" || chosen) {
+		if err == nil {
 			err = m.config.Projects.RunIfDue(ctx, r, s.To)
 		}
 		if err != nil {

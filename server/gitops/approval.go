@@ -13,6 +13,7 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/project"
 	"paas/server/control"
 	"paas/server/pipeline"
@@ -41,13 +42,16 @@ func (m *Manager) ApplyCommit(ctx context.Context, name cluster.ProjectName, com
 		if err != nil {
 			return err
 		}
-		as, allowed := c.actorFor(ctx, reasons)
-		if !allowed {
-			out.Approval = &cluster.Approval{ID: c.approvalID(reasons), Commit: commit.Commit, Reasons: reasons}
-			return nil
+		if as, allowed := c.actorFor(ctx, plan, reasons); allowed {
+			err := c.apply(as, control.NewReport(nil), plan)
+			late := effect.Missing(err) // a plan cannot know the effects of an image that is yet to be built
+			if late == nil {
+				return err
+			}
+			reasons = append(reasons, late.Texts()...)
 		}
-		c.file.Project.MoveData = len(reasons) > 0
-		return c.apply(as, control.NewReport(nil), plan)
+		out.Approval = &cluster.Approval{ID: c.approvalID(reasons), Commit: commit.Commit, Reasons: reasons}
+		return nil
 	})
 }
 
@@ -66,7 +70,7 @@ func (c *checkout) judge(ctx context.Context) (*api.ProjectPlan, []string, error
 	if err != nil {
 		return nil, nil, err
 	}
-	if reasons := reasonsToHold(st, &c.file.Project, plan); reasons != nil {
+	if reasons := plan.Effects.Risks().Texts(); reasons != nil {
 		return plan, reasons, nil
 	}
 	own, err := c.plan(control.AsMemberOf(ctx, st, plan.Project, cluster.RoleDeveloper))
@@ -81,24 +85,19 @@ func (c *checkout) judge(ctx context.Context) (*api.ProjectPlan, []string, error
 	return plan, nil, nil
 }
 
-// actorFor returns ctx with the actor who applies the commit: a developer of the project, or the user who has approved all
-// of the reasons. It returns false if there is no such user.
-func (c *checkout) actorFor(ctx context.Context, reasons []string) (context.Context, bool) {
-	st, name := c.Store.State(), c.file.Project.Name
-	if len(reasons) == 0 {
-		return control.AsMemberOf(ctx, st, name, cluster.RoleDeveloper), true
-	}
-	p, _ := st.Project(name)
-	if p.Source == nil || p.Source.Approval == nil {
-		return nil, false
-	}
-	a := p.Source.Approval
+// actorFor returns ctx with the actor who applies the commit: the user who has approved all of the reasons, or else a
+// developer of the project. It returns false if the reasons still need an approval.
+func (c *checkout) actorFor(ctx context.Context, plan *api.ProjectPlan, reasons []string) (context.Context, bool) {
+	st := c.Store.State()
+	p, _ := st.Project(plan.Project)
+	a := cmp.Or(cmp.Or(p.Source, &cluster.ProjectSource{}).Approval, &cluster.Approval{})
 	token, err := st.Token(a.Token)
 	if err != nil || token.Expired(time.Now()) || a.ID != c.approvalID(a.Reasons) ||
 		slices.ContainsFunc(reasons, func(r string) bool { return !slices.Contains(a.Reasons, r) }) {
-		return nil, false
+		return control.AsMemberOf(ctx, st, p.Name, cluster.RoleDeveloper), len(reasons) == 0
 	}
-	return rest.WithActor(ctx, c.config.Actor(st, token)), true
+	approved := func(e effect.Effect) bool { return plan.Effects.Covers(e) || slices.Contains(a.Reasons, e.Text) }
+	return control.WithConsent(control.Unattended(rest.WithActor(ctx, c.config.Actor(st, token))), approved), true
 }
 
 // held returns the checkout of the commit that waits for an approval. The caller must close it.

@@ -163,7 +163,7 @@ func (m *Manager) ApplyReview(ctx context.Context, parent cluster.ProjectName, r
 		return err
 	}
 	r := control.NewReport(nil)
-	if c.file.Project.MoveData = true; len(c.file.Refusals) == 0 {
+	if len(c.file.Refusals) == 0 {
 		if err := m.config.Environments.FitReview(ctx, r, &c.file.Project); err != nil {
 			return err
 		}

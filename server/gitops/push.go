@@ -8,6 +8,7 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/project"
 	"paas/server/control"
 	"paas/server/pipeline"
@@ -28,6 +29,7 @@ func (m *Manager) ApplyPush(
 	if err := c.read(ctx, name, nil); err != nil {
 		return err
 	}
+	ctx = control.Unattended(ctx) // the pusher sees the plan only while it is applied
 	return retryStale(func() error {
 		as, plan, err := c.planPush(ctx, r, approval)
 		if err == nil {
@@ -36,18 +38,26 @@ func (m *Manager) ApplyPush(
 		if err != nil {
 			return err
 		}
-		return c.apply(as, r, plan)
+		err = c.apply(as, r, plan)
+		if late := effect.Missing(err); late != nil {
+			return cluster.Conflict("approval", "commit %.7s needs approval, and is only partly applied", commit.Commit).
+				Because("%s", late).WithHint("to apply the rest with your rights: git push -o approve=" + c.imageApprovalID() + " paas main")
+		}
+		return err
 	})
 }
 
+// imageApprovalID approves the effects of a commit's images, which its plan cannot know.
+func (c *checkout) imageApprovalID() string { return c.approvalID([]string{"images"}) }
+
 // planPush shows the plan of a pushed commit, and returns it with the context of the actor who may apply it.
 func (c *checkout) planPush(ctx context.Context, r *control.Report, approval string) (context.Context, *api.ProjectPlan, error) {
-	_, reasons, err := c.judge(ctx)
+	whole, reasons, err := c.judge(ctx)
 	if err != nil && !cluster.HasCode(err, "plan_refused") { // the plan below lists all refusals
 		return nil, nil, err
 	}
 	judged, as := err, ctx
-	if len(reasons) == 0 {
+	if len(reasons) == 0 && approval != c.imageApprovalID() {
 		as = c.asDeveloper(ctx)
 	}
 	plan, err := c.plan(as) // judge's plan may describe apps that the pusher cannot see
@@ -59,10 +69,13 @@ func (c *checkout) planPush(ctx context.Context, r *control.Report, approval str
 	switch {
 	case judged != nil:
 		return nil, nil, judged
+	case approval == c.imageApprovalID():
+		as = control.WithConsent(as, effect.Any)
 	case len(reasons) > 0 && approval != id:
 		return nil, nil, needsApproval(c.commit.Commit, id, reasons, err)
+	case err == nil:
+		as = control.WithConsent(as, whole.Effects.Covers)
 	}
-	c.file.Project.MoveData = len(reasons) > 0
 	return as, plan, err
 }
 

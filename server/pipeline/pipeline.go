@@ -8,6 +8,7 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/releaseplan"
@@ -148,9 +149,13 @@ func (s *service) DeployImage(
 	}
 	o := releaseplan.Overrides{Description: "Deploy " + in.Image, Canary: in.Canary, UnsetConfig: config.Unset, Settings: in.Settings}
 	if len(config.Set) > 0 {
-		if o.SetConfig, err = s.Seal(s.Store.State().KeyOf(app), config.Set); err != nil {
+		st := s.Store.State()
+		if o.SetConfig, err = s.Seal(st.KeyOf(app), config.Set); err != nil {
 			return nil, err
 		}
+		releaseplan.MarkOverrides(st, st.LookupApp(app), o.SetConfig)
+		// As with paas config set, naming the variables is the confirmation.
+		ctx = control.WithConsent(ctx, func(e effect.Effect) bool { return cluster.ValidateConfigKey(e.Subject) == nil })
 	}
 	return s.Deploy(ctx, control.NewReport(send), Request{App: app, DryRun: in.DryRun, Rehearse: in.Rehearse,
 		Source: Source{Image: in.Image, Renew: Renewal(in.Fresh)}, Overrides: o})

@@ -11,6 +11,7 @@ import (
 	"paas/server/datarefs"
 	"paas/server/deploy"
 	"paas/server/releaseplan"
+	"paas/store/command"
 )
 
 func (s *service) Preview(ctx context.Context, name cluster.AppName, in api.PreviewRequest) (*api.Preview, error) {
@@ -26,7 +27,7 @@ func (s *service) Preview(ctx context.Context, name cluster.AppName, in api.Prev
 	if in.Restart != nil { // unlike the others, it does not wait for a deployment
 		return s.preview(ctx, now, now.LookupApp(name), in)
 	}
-	st := releaseplan.Settled(now, name)
+	st := command.Settled(now, name)
 	p, err := s.preview(ctx, st, st.LookupApp(name), in)
 	if x := now.ActiveDeployment(name); x != nil && err == nil {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("%s is being deployed, and this preview assumes that it succeeds", x.Release))

@@ -72,7 +72,7 @@ func (s *service) promoted(
 	if a, err = s.newArtifact(r, app, p.made, p.embedded); err != nil {
 		return nil, o, err
 	}
-	a.Commit, a.CommitInfo, a.PromotedFrom = rel.Commit, rel.CommitInfo, rel.App
+	a.Commit, a.CommitInfo, a.Prebuilt, a.PromotedFrom = rel.Commit, rel.CommitInfo, rel.Prebuilt, rel.App
 	return a, releaseplan.Overrides{By: s.By(ctx), Description: "Promote " + p.title, Canary: in.Canary}, nil
 }
 

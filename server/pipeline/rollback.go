@@ -9,7 +9,9 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/scheduler"
 	"paas/server/control"
 	"paas/server/datarefs"
@@ -40,6 +42,9 @@ func (s *service) planRollback(
 	if err != nil {
 		return nil, change, err
 	}
+	if rest.ActorFrom(ctx).Restriction != "" {
+		kept = keepAdded(app, old, kept)
+	}
 	for _, k := range kept {
 		change.Keep = append(change.Keep, k.Name)
 	}
@@ -50,11 +55,10 @@ func (s *service) planRollback(
 	if err != nil {
 		return nil, change, err
 	}
-	moves, err := refs.Moves(next)
-	if err := cmp.Or(err, s.findImage(ctx, app, old), s.config.Databases.CheckRollback(st, change)); err != nil {
+	if err := cmp.Or(s.findImage(ctx, app, old), s.config.Databases.CheckRollback(st, change)); err != nil {
 		return nil, change, err
 	}
-	change.To, change.MovesData = old.Version, len(moves) > 0
+	change.To = old.Version
 	p, err := releaseplan.Preview(st, app.Name, change)
 	if err != nil {
 		return nil, change, err
@@ -62,7 +66,7 @@ func (s *service) planRollback(
 	if f := change.Fix; f != nil && f.Settings.Except(old.Declared(f.Type)) != f.Settings {
 		p.Warnings = append(p.Warnings, diagnosis.SourceOverrides)
 	}
-	p.Kept, p.Moves = kept, moves
+	p.Kept = kept
 	p.Changes = slices.DeleteFunc(p.Changes, func(c api.PlanChange) bool { return c.Subject == "env" && s.keepsValue(app, next, c.Text) })
 	if _, ran := releaseplan.ProcessesOf(st, app.Name, app.Current)[cluster.ProcessRelease]; ran && !in.Again {
 		p.Warnings = append(p.Warnings, api.WarningMigrationsStay)
@@ -72,6 +76,16 @@ func (s *service) planRollback(
 		p.Warnings = append(p.Warnings, api.WarningDataStays)
 	}
 	return p, change, nil
+}
+
+// keepAdded extends kept by the variables that a rollback to old would remove, for which an agent would be refused.
+func keepAdded(app *cluster.App, old *cluster.Release, kept []api.KeptVariable) []api.KeptVariable {
+	for _, d := range cluster.ConfigDifferences(app.Config, old.Config) {
+		if !d.Has && app.Current != 0 && !slices.ContainsFunc(kept, func(k api.KeptVariable) bool { return k.Name == d.Key }) {
+			kept = append(kept, api.KeptVariable{Name: d.Key, Reason: "an agent token removes no variables"})
+		}
+	}
+	return kept
 }
 
 // fixOf returns the changes of a retry, or nil if it has none.
@@ -105,14 +119,16 @@ func (s *service) keepsValue(app *cluster.App, r *cluster.Release, key string) b
 }
 
 func (s *service) Rollback(ctx context.Context, name cluster.AppName, in api.Rollback) (*api.DeployResult, error) {
-	return s.Change(ctx, name, "a rollback", func(st *cluster.State, app *cluster.App) (command.Command, error) {
-		p, change, err := s.planRollback(ctx, st, app, in)
-		if err == nil && change.MovesData && !in.MoveData {
-			again := map[bool]string{true: " --again"}[in.Again] + map[bool]string{true: " --keep-config"}[in.KeepConfig]
-			return nil, datarefs.Unconfirmed(p.Moves, fmt.Sprintf("paas rollback %s -a %s --confirm %[2]s", change.To, name)+again)
-		}
+	if in.MoveData {
+		ctx = control.WithConsent(ctx, effect.Any)
+	}
+	res, err := s.Change(ctx, name, "a rollback", func(st *cluster.State, app *cluster.App) (command.Command, error) {
+		_, change, err := s.planRollback(ctx, st, app, in)
+		in.To = change.To
 		return change, err
 	})
+	again := map[bool]string{true: " --again"}[in.Again] + map[bool]string{true: " --keep-config"}[in.KeepConfig]
+	return res, effect.ConfirmWith(err, fmt.Sprintf("paas rollback %s -a %s --confirm %[2]s", in.To, name)+again)
 }
 
 // findImage refuses a rollback to a release whose image no server has, as after a restore. The rollout would fail

@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/pipeline"
@@ -17,8 +18,11 @@ func (m *Manager) ApplyService(
 	ctx context.Context, name cluster.AppName, in api.ApplyService, send func(api.Progress),
 ) (*api.DeployResult, error) {
 	r := control.NewReport(send)
+	if in.MoveData {
+		ctx = control.WithConsent(ctx, effect.Any)
+	}
 	res, err := m.applyService(ctx, r, name, in)
-	if err != nil {
+	if err = confirmWithApply(err, in.Project); err != nil {
 		e := m.config.Deployer.Classify(ctx, name, err)
 		r.Failed(e, deploy.LogOf(err))
 		return res, e
@@ -41,7 +45,7 @@ func (m *Manager) applyService(ctx context.Context, r *control.Report, name clus
 	}
 	leave() // the release waits for the turn again, and IfRelease catches a concurrent one
 	p, err := m.begin(ctx, api.Project{Name: in.Project, Services: []api.ProjectService{in.Service},
-		Skipped: in.Skipped, Pull: in.Pull, MoveData: in.MoveData}, r)
+		Skipped: in.Skipped, Pull: in.Pull}, r)
 	if err != nil {
 		return nil, err
 	}

@@ -32,6 +32,10 @@ func (p *pass) copyRelease(s *service, u *update) (err error) {
 	}
 	c.SetConfig = cluster.CloneConfig(c.SetConfig)
 	maps.Copy(c.SetConfig, templates)
+	for key, value := range c.SetConfig {
+		value.Overrides = from.Config[key].Overrides
+		c.SetConfig[key] = value
+	}
 	u.changed = true
 	s.record(add, "image", "%s", cmp.Or(from.Prebuilt, fmt.Sprintf("that of %s %s", from.App, from.Version)))
 	if len(c.SetConfig) > 0 {
@@ -79,6 +83,42 @@ func (p *pass) sealTemplates(s *service) (map[string]cluster.Secret, error) {
 		}
 	}
 	return refs.Seal(all)
+}
+
+// keepOrigins removes from o what a command has set in the original of a clone, so that no file removes it from the clone
+// either. It returns o as it is for all other services.
+func (p *pass) keepOrigins(s *service, o cluster.Owned, links []link) cluster.Owned {
+	if s.Original == nil {
+		return o
+	}
+	file := s.Original.Project.Owned
+	o.Keys, o.Links, o.Domains = p.fileKeys(s, o.Keys), nil, nil
+	o.Mounts = sorted(slices.DeleteFunc(o.Mounts, func(path string) bool { return !slices.Contains(file.Mounts, path) }))
+	originals := p.st.Members(s.Original.Project.Name)
+	for _, l := range links {
+		if to := originals[cmp.Or(l.to.Project, &cluster.ProjectMember{}).Service]; to != nil {
+			if old, _ := s.Original.LinkTo(to.Name); slices.Contains(file.Links, old.Host) {
+				o.Links = sorted(o.Links, []cluster.Hostname{l.host})
+			}
+		}
+	}
+	for _, d := range p.domains(s) {
+		for _, name := range file.Domains {
+			if old := p.st.LookupDomain(name); old != nil && old.Port == d.Port && old.Path == d.Path {
+				o.Domains = sorted(o.Domains, []string{d.Domain().HostPath()})
+			}
+		}
+	}
+	return o
+}
+
+// fileKeys is keepOrigins for the names of variables.
+func (p *pass) fileKeys(s *service, keys []string) []string {
+	if s.Original == nil {
+		return keys
+	}
+	stated := p.st.FileKeys(s.Original)
+	return sorted(slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(stated, key) }))
 }
 
 func joinKeys[V any](m map[string]V) string { return strings.Join(slices.Sorted(maps.Keys(m)), ", ") }

@@ -50,7 +50,7 @@ func (p *pass) ensureDatabase(ctx context.Context, s *service) error {
 	if want == api.StandbyOff && p.actor.Restriction != "" {
 		return p.actor.Restriction.Refusal("remove a standby")
 	}
-	if s.record(change, "standby", "%s → %s", was, want); p.report == nil {
+	if p.resize(s, "standby", was, want); p.report == nil {
 		return nil
 	}
 	_, err := p.config.Databases.ChangeStandby(ctx, s.plan.App, api.ChangeStandby{Action: want}, p.forward)
@@ -168,7 +168,7 @@ func (p *pass) scaleDatabase(ctx context.Context, s *service) error {
 	if err != nil {
 		return err
 	}
-	s.record(change, "plan", "%s → %s", was.Name, plan.Name)
+	p.resize(s, "plan", was.Name, plan.Name)
 	if p.report == nil {
 		s.plan.Restart, s.plan.Downtime = true, scheduler.Downtime(p.st, p.st, app.Name, app.Service.Process()) != ""
 		return databases.RoomFor(p.st, app.Name, *app.Service, plan)

@@ -33,12 +33,10 @@ func (p *pass) links(s *service) (all []link, err error) {
 		if other := p.service(l.To); other != nil && other.refused || p.apps[l.To] == "" && slices.Contains(p.project.Skipped, l.To) {
 			continue
 		}
-		if err := command.Authorize(p.st, command.LinkApp{By: p.by, App: app.Name, To: name}); err != nil {
-			return nil, err
-		}
+		denied := command.Authorize(p.st, command.LinkApp{By: p.by, App: app.Name, To: name})
 		to, err := p.st.App(name)
-		if err != nil {
-			return nil, err
+		if err != nil || denied != nil && !command.KeepsLink(app, name, "") {
+			return nil, cmp.Or(denied, err)
 		}
 		if _, set := s.Env[l.Variable]; set {
 			return nil, cluster.Invalid("link", "%s is set twice", l.Variable).Because("it is in environment, and the variable of a link")
@@ -46,6 +44,9 @@ func (p *pass) links(s *service) (all []link, err error) {
 		existing, _ := app.LinkTo(name)
 		if l.Default {
 			l.Variable = defaultVariable(to, existing, s, taken)
+		}
+		if denied != nil && !command.KeepsLink(app, name, l.Variable) {
+			return nil, denied
 		}
 		all = append(all, link{to, existing.Host, l.Variable})
 	}

@@ -11,8 +11,8 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/server/control"
-	"paas/server/releaseplan"
 	"paas/store/command"
 )
 
@@ -34,7 +34,7 @@ type pass struct {
 	orphans []api.ServicePlan
 
 	notes, refusals []api.PlanNote
-	moves           []api.DataMove
+	effects         effect.List
 	// failure is the first error of an apply, which ends it.
 	failure error
 }
@@ -133,8 +133,7 @@ func declaresService(d *cluster.Declaration) bool {
 // do proposes a command, or in a plan applies it to the private state.
 func (p *pass) do(c command.Command) (err error) {
 	if p.report == nil {
-		p.st, err = releaseplan.Simulate(p.st, c)
-		return err
+		return p.simulate(c)
 	}
 	err = p.propose(c)
 	p.st = p.Store.State()
@@ -248,7 +247,7 @@ func (p *pass) settleDeployments() {
 }
 
 // serve ends the app's deployment in the private state of a plan, as if it had succeeded.
-func (p *pass) serve(s *service) { p.st = releaseplan.Settled(p.st, s.plan.App) }
+func (p *pass) serve(s *service) { p.st = command.Settled(p.st, s.plan.App) }
 
 // sorted returns the distinct elements of lists in order, or nil.
 func sorted[T cmp.Ordered](lists ...[]T) []T {

@@ -149,7 +149,7 @@ func (p *pass) owned(s *service, links []link) cluster.Owned {
 		}
 	}
 	o.Keys, o.Links, o.Domains, o.Ports, o.Mounts = sorted(o.Keys), sorted(o.Links), sorted(o.Domains), sorted(o.Ports), sorted(o.Mounts)
-	return o
+	return p.keepOrigins(s, o, links)
 }
 
 // finish makes the changes that must follow the release, and clears the ownership of what has left the file.

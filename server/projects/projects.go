@@ -11,6 +11,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/store/command"
@@ -115,7 +116,7 @@ func (m *Manager) PlanIn(ctx context.Context, st *cluster.State, in api.Project)
 			Hint: "commit the change instead, or run: paas source pause -p " + string(in.Name)})
 	}
 	plan := p.result()
-	if len(plan.Refusals) == 0 {
+	if noteProject(st, plan); len(plan.Refusals) == 0 {
 		plan.Verdict = p.verdict()
 	}
 	return plan, nil
@@ -132,9 +133,12 @@ func (m *Manager) PrepareProject(ctx context.Context, in api.Project, send func(
 		return nil, err
 	}
 	defer leave()
+	if in.MoveData {
+		ctx = control.WithConsent(ctx, effect.Any)
+	}
 	plan, err := m.plan(ctx, in)
-	if err == nil {
-		err = cmp.Or(applicable(plan, in.IfPlan), checkConfirmed(in, plan.Moves))
+	if err == nil { // the store would refuse an effect only when the project is partly applied
+		err = cmp.Or(applicable(plan, in.IfPlan), confirmWithApply(m.By(ctx).Terms.Check(plan.Effects), in.Name))
 	}
 	if err != nil {
 		return nil, err
@@ -159,7 +163,7 @@ func (m *Manager) PrepareProject(ctx context.Context, in api.Project, send func(
 func applicable(plan *api.ProjectPlan, id string) error {
 	const refusal = "nothing was applied"
 	switch {
-	case id != "" && id != plan.ID:
+	case id != "" && !plan.Within(id):
 		return cluster.Conflict("plan_stale", refusal).Because("the cluster or the file has changed since plan %.20s", id).
 			WithHint("review the new plan: paas plan")
 	case len(plan.Refusals) > 0:
@@ -177,7 +181,7 @@ func applicable(plan *api.ProjectPlan, id string) error {
 
 // result returns the plan that a pass has made.
 func (p *pass) result() *api.ProjectPlan {
-	plan := &api.ProjectPlan{Project: p.project.Name, Notes: p.notes, Refusals: p.refusals, Moves: p.moves}
+	plan := &api.ProjectPlan{Project: p.project.Name, Notes: p.notes, Refusals: p.refusals, Effects: p.effects, Moves: api.MovesOf(p.effects)}
 	id := p.Sealer.NewMAC()
 	_ = json.NewEncoder(id).Encode(p.project.Services) // they were decoded from JSON; the changes omit their values
 	for _, s := range p.services {
@@ -187,15 +191,17 @@ func (p *pass) result() *api.ProjectPlan {
 		plan.Services = append(plan.Services, s.plan)
 	}
 	plan.Services = append(plan.Services, p.orphans...)
+	withDowntime := byte(0) // a project has at most 200 services
 	for _, s := range plan.Services {
+		if s.Downtime {
+			withDowntime++
+		}
 		// A rollout or a run that an interrupted apply has left may end at any moment, which makes no plan stale.
 		changes := slices.DeleteFunc(slices.Clone(s.Changes), func(c api.PlanChange) bool { return c.Subject == "wait" || c.Subject == "run" })
 		_, _ = fmt.Fprintf(id, "%s %s %d %d %t %q %q\n", s.Service, s.App, p.before.BornOf(s.App), s.Latest,
 			s.Action == api.ActionDestroy, changes, s.Public) // a hash never fails
 	}
-	for _, m := range plan.Moves {
-		_, _ = fmt.Fprintln(id, m) // a hash never fails
-	}
-	plan.ID = hex.EncodeToString(id.Sum(nil)[:6])
+	_, _ = fmt.Fprintf(id, "%q\n", plan.Effects.Risks().Texts()) // a hash never fails
+	plan.ID = hex.EncodeToString(append(id.Sum(nil)[:5], withDowntime))
 	return plan
 }

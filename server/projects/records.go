@@ -43,7 +43,7 @@ func summarize(st *cluster.State, actor rest.Actor, apps []api.AppSummary) []api
 	all := []api.ProjectSummary{}
 	for _, name := range slices.Sorted(maps.Keys(services)) {
 		p, _ := st.Project(name)
-		s := api.ProjectSummary{Name: name, Parent: p.Parent, Review: p.Review, Cloning: p.Cloning, Protected: p.Protected,
+		s := api.ProjectSummary{Name: name, ID: p.ID, Parent: p.Parent, Review: p.Review, Cloning: p.Cloning, Protected: p.Protected,
 			Template: p.Template, Health: api.AppOff, Services: services[name]}
 		if p.Source != nil && actor.RoleIn(p) >= cluster.RoleViewer {
 			s.Repository, s.Held = p.Source.URL, p.Source.Last != nil && p.Source.Last.State == cluster.CommitHeld
@@ -75,7 +75,7 @@ func (r records) Project(ctx context.Context, name cluster.ProjectName) (*api.Pr
 	info.GitURL, info.HasCommits = r.GitURL(name.Repository()), p.Repository != nil && len(p.Repository.Refs) > 0
 	info.Family = slices.DeleteFunc(all, func(s api.ProjectSummary) bool { return cmp.Or(s.Parent, s.Name) != p.Root() })
 	if info.Role >= cluster.RoleViewer {
-		info.Notes = p.Notes
+		info.Notes, info.HasFormerConfig = p.Notes, p.FormerConfigs != nil
 	}
 	return info, r.addApps(ctx, st, p, info)
 }
@@ -133,7 +133,7 @@ func checkNames(project cluster.ProjectName, apps ...cluster.AppName) error {
 }
 
 func (r records) UpdateProject(ctx context.Context, name cluster.ProjectName, in api.UpdateProject) (*api.ProjectInfo, error) {
-	st, _, err := r.FindProject(ctx, name, cluster.RoleDeveloper)
+	st, p, err := r.FindProject(ctx, name, cluster.RoleDeveloper)
 	if err = cmp.Or(err, checkNames(name, in.Add...)); err != nil {
 		return nil, err
 	}
@@ -151,8 +151,15 @@ func (r records) UpdateProject(ctx context.Context, name cluster.ProjectName, in
 		}
 		changes = append(changes, command.LeaveProject{By: r.By(ctx), App: in.Remove})
 	}
+	if in.RestoreConfig {
+		if p.FormerConfigs == nil {
+			return nil, command.NoFormerConfig(name)
+		}
+		changes = append(changes, command.ChangeProjectConfig{By: r.By(ctx), Project: name, Restore: p.FormerConfigs[len(p.FormerConfigs)-1].Project})
+	}
 	if len(changes) != 1 {
-		return nil, cluster.Invalid("project", "project %s was not changed", name).Because("exactly one of protected, add and remove is required")
+		return nil, cluster.Invalid("project", "project %s was not changed", name).
+			Because("exactly one of protected, add, remove and restore_config is required")
 	}
 	if _, err := r.Store.Propose(ctx, changes[0]); err != nil {
 		return nil, err

@@ -52,6 +52,9 @@ func (p *pass) planRelease(s *service) error {
 			return err
 		}
 		p.serve(s)
+		for _, w := range releaseplan.TrafficWarnings(p.st, p.app(s)) {
+			p.note(s, "x-paas.traffic", "", "%s", w)
+		}
 		if current != nil && !s.isJob() {
 			p.recordRestart(s, before)
 		}
@@ -88,6 +91,7 @@ func (p *pass) commandFor(s *service, u *update) command.Command {
 	c := u.release
 	if c.By, c.Description = p.by, s.description(); u.newImage {
 		c.Image, c.Variants, c.PromotedFrom = placeholder(), nil, "" // a new image needs no role where the old one came from
+		c.Prebuilt, c.SourceDigest = s.Image, u.SourceDigest
 	}
 	return c
 }
@@ -152,11 +156,7 @@ func (p *pass) compare(s *service) (*update, error) {
 	}
 	u.changed = len(changes) > 0
 	u.IfNewer = u.IfNewer && !u.changed
-	if err := p.mountImageVolumes(s, u); err != nil {
-		return nil, at("volumes", err)
-	}
-	next.Mounts = u.Mounts
-	return u, p.compareData(s, u, next)
+	return u, at("volumes", p.mountImageVolumes(s, u))
 }
 
 func (p *pass) compareImage(s *service, u *update) error {
@@ -216,13 +216,10 @@ func (p *pass) updateConfig(s *service, values map[string]cluster.Redacted, u *u
 	}
 	want = refs.Convert(want)
 	maps.Copy(want, refs.AlignUsers(want))
-	owned := app.Project.Owned.Keys
-	if current := p.current(s); current != nil && current.Declaration != nil {
-		owned = sorted(owned, current.Declaration.Keys)
-	}
+	owned := p.st.FileKeys(app)
 	if s.Declaration != nil {
 		u.Declaration = new(*s.Declaration)
-		u.Declaration.Keys, u.Declaration.Mounts = slices.Sorted(maps.Keys(want)), p.owned(s, nil).Mounts
+		u.Declaration.Keys, u.Declaration.Mounts = p.fileKeys(s, slices.Sorted(maps.Keys(want))), p.owned(s, nil).Mounts
 	}
 	keys := sorted(owned, slices.Collect(maps.Keys(want)))
 	set, marked := p.followers(s, refs, have, keys), map[string]cluster.Secret{}
@@ -233,7 +230,7 @@ func (p *pass) updateConfig(s *service, values map[string]cluster.Redacted, u *u
 			set[key] = value
 		} else if wanted && !slices.Equal(old.Parts(), value.Parts()) { // the same ciphertext causes no release of its own
 			marked[key] = refs.Mark(app.Config[key], value)
-		} else if had && !wanted {
+		} else if had && !wanted && !app.Config[key].Overrides {
 			u.UnsetConfig = append(u.UnsetConfig, key)
 		}
 	}

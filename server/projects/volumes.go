@@ -9,7 +9,6 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/datarefs"
 	"paas/server/releaseplan"
 	"paas/store/command"
 )
@@ -107,9 +106,6 @@ func (p *pass) arrange(s *service) (err error) {
 			return err
 		}
 		s.recordAll(changes)
-		if err := p.recordMoves(datarefs.VolumeMoves(p.st, c.App, c.Mounts)); err != nil {
-			return err
-		}
 		s.plan.Restart = c.Mounts != nil && p.current(s) != nil
 	}
 	if c.Mounts == nil && len(c.Quantities) == 0 {

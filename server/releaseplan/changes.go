@@ -60,6 +60,10 @@ func compare(was, now side) changes {
 			all.record(api.OpChange, "autoscale", "%s", t)
 		}
 	}
+	if old, rules := cmp.Or(was.app.Traffic, &cluster.TrafficRules{}), cmp.Or(now.app.Traffic, &cluster.TrafficRules{}); rules.Since(*old, "") != "" &&
+		cluster.SameTraffic(was.state.FileTraffic(was.app), now.state.FileTraffic(now.app)) { // the release undoes a command
+		all.record(api.OpChange, "traffic", "%s", rules.Since(*old, "web"))
+	}
 	if was.app.DeployBranch != now.app.DeployBranch || was.app.GitRetention() != now.app.GitRetention() {
 		all.record(api.OpChange, "git", "the deploy branch or the retention of branches")
 	}

@@ -31,7 +31,6 @@ type Overrides struct {
 	SetConfig    map[string]cluster.Secret
 	UnsetConfig  []string
 	Mounts       *cluster.MountSet
-	MovesData    bool
 	Push         *cluster.RefMove
 	IfLatest     *cluster.ReleaseVersion
 	SourceDigest string
@@ -49,6 +48,9 @@ func (o Overrides) Complete(st *cluster.State, app *cluster.App) (Overrides, err
 	if current := currentRelease(st, app); app.IsReview() {
 		o.Declaration = reviewDeclaration(st, app)
 	} else if o.Declaration == nil {
+		if failed, err := st.Release(app.Name, app.Latest); err == nil && app.Current == 0 {
+			current = failed // the first apply has stated the settings, although its release never served
+		}
 		o.Declaration, o.Files = current.Declaration, current.Files
 	}
 	if o.Settings != (api.DeploySettings{}) && (o.Declaration != nil || app.Child != nil) {
@@ -61,7 +63,7 @@ func (o Overrides) Complete(st *cluster.State, app *cluster.App) (Overrides, err
 // addTo sets the fields of a release that come from o.
 func (o Overrides) addTo(st *cluster.State, c *command.CreateRelease) {
 	c.By, c.Declaration, c.Files, c.SourceDigest, c.IfLatest = o.By, o.Declaration, o.Files, o.SourceDigest, o.IfLatest
-	c.SetConfig, c.UnsetConfig, c.Mounts, c.MovesData, c.Push = o.SetConfig, o.UnsetConfig, o.Mounts, o.MovesData, o.Push
+	c.SetConfig, c.UnsetConfig, c.Mounts, c.Push = o.SetConfig, o.UnsetConfig, o.Mounts, o.Push
 	if o.Declaration != nil && st.Settings().FeatureLevel < cluster.LevelMountOptions {
 		c.Declaration = new(*o.Declaration)
 		c.Declaration.CopiedDirs = nil

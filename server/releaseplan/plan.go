@@ -64,17 +64,18 @@ func PlanRelease(st *cluster.State, app *cluster.App, a Artifact, o Overrides) (
 	if p.Command, err = releaseCommand(st, app, a, o); err != nil {
 		return nil, err
 	}
-	after, err := Simulate(st, append(slices.Clone(p.Before), *p.Command)...)
+	after, effects, err := command.Try(st, append(slices.Clone(p.Before), *p.Command)...)
 	if err != nil {
 		return nil, err
 	}
-	effect := Describe(st, after, app.Name)
+	preview := Describe(st, after, app.Name)
 	gate, warnings, err := DescribeGate(st, *p.Command)
 	if err != nil {
 		return nil, err
 	}
-	effect.Changes, effect.Warnings = append(effect.Changes, gate...), slices.Concat(p.Warnings, warnings, effect.Warnings)
-	p.Preview, p.Advice = *effect, replicaAdvice(Settled(after, app.Name), app, effect.Release)
+	preview.Effects, preview.Moves = effects, api.MovesOf(effects)
+	preview.Changes, preview.Warnings = append(preview.Changes, gate...), slices.Concat(p.Warnings, warnings, preview.Warnings)
+	p.Preview, p.Advice = *preview, replicaAdvice(command.Settled(after, app.Name), app, preview.Release)
 	return p, nil
 }
 

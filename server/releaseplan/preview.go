@@ -12,27 +12,10 @@ import (
 	"paas/store/command"
 )
 
-// Simulate returns the state after commands, or the error with which the store would refuse one.
-func Simulate(st *cluster.State, commands ...command.Command) (_ *cluster.State, err error) {
-	for _, c := range commands {
-		if err = cmp.Or(command.Authorize(st, c), command.CheckLevel(st, c)); err == nil {
-			st, _, err = command.Apply(st, st.Index()+1, command.Downgrade(st, c))
-		}
-		if err != nil {
-			break
-		}
-	}
+// Simulate is command.Try for callers that do not show the effects.
+func Simulate(st *cluster.State, commands ...command.Command) (*cluster.State, error) {
+	st, _, err := command.Try(st, commands...)
 	return st, err
-}
-
-// Settled returns st as if the app's deployment in progress, if it has one, had succeeded.
-func Settled(st *cluster.State, app cluster.AppName) *cluster.State {
-	if x := st.ActiveDeployment(app); x != nil {
-		done := cluster.Plan{Index: st.Index(), Deployments: []cluster.DeploymentUpdate{{ID: x.ID, State: cluster.DeploymentSucceeded}}}
-		// An update that does not apply is skipped, not refused.
-		st, _ = Simulate(st, command.ApplyPlan{By: command.By{Actor: "paas", At: x.CreatedAt}, Plan: done})
-	}
-	return st
 }
 
 // Preview describes what c would do to an app. A nil command changes nothing.
@@ -40,18 +23,20 @@ func Preview(st *cluster.State, app cluster.AppName, c command.Command) (*api.Pr
 	if c == nil {
 		return &api.Preview{App: app}, nil
 	}
-	after, err := Simulate(st, c)
+	after, effects, err := command.Try(st, c)
 	if err != nil {
 		return nil, err
 	}
-	return Describe(st, after, app), nil
+	p := Describe(st, after, app)
+	p.Effects, p.Moves = effects, api.MovesOf(effects)
+	return p, nil
 }
 
 // Describe compares an app in two states. It assumes that a deployment which begins between them succeeds.
 func Describe(before, after *cluster.State, name cluster.AppName) *api.Preview {
 	canary, pending := after.LookupApp(name).Canary, after.ActiveDeployment(name)
 	if before.ActiveDeployment(name) == nil {
-		after = Settled(after, name)
+		after = command.Settled(after, name)
 	}
 	was, now := sideOf(before, name), sideOf(after, name)
 	p, all := &api.Preview{App: name}, compare(was, now)
@@ -67,6 +52,9 @@ func Describe(before, after *cluster.State, name cluster.AppName) *api.Preview {
 	p.Changes, p.Warnings = all, append(SeedWarnings(was.release, now.mounts, all), changedJobWarnings(was, now)...)
 	if requiresSignIn(was.release) && !requiresSignIn(now.release) {
 		p.Warnings = append(p.Warnings, "removing sign_in does not turn sign-in off; to do that: paas traffic unset sign-in -a "+string(was.release.App))
+	}
+	if p.Release != 0 {
+		p.Warnings = append(p.Warnings, TrafficWarnings(after, now.app)...)
 	}
 	for _, t := range slices.Sorted(maps.Keys(was.release.Processes)) {
 		if n := was.app.Quantity(t); n > 0 && (p.Release != 0 || now.app.Generation[t] != was.app.Generation[t]) {

@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/cluster/format"
 	"paas/server/control"
 	"paas/server/forge"
@@ -36,6 +37,9 @@ func (f *follower) handle(ctx context.Context, remote *Remote, ref, commit strin
 	if o.app != nil && f.servingCommit(o.app) == commit {
 		c.Release = o.app.Current
 		return f.record(ctx, c, cluster.CommitDeployed, "")
+	}
+	if c.State == cluster.CommitHeld {
+		return nil
 	}
 	if c.Attempts >= maxAttempts {
 		return f.record(ctx, c, cluster.CommitFailed, fmt.Sprintf("its deploy was interrupted %d times", c.Attempts))
@@ -143,6 +147,9 @@ func (f *follower) deploy(ctx context.Context, app *cluster.App, remote *Remote,
 		Tree: func(ctx context.Context, dir string) error { return remote.Unpack(ctx, c.Commit, dir) }}})
 	if res != nil {
 		c.Build, c.Release = res.Build, res.Release
+	}
+	if missing := effect.Missing(err); missing != nil && f.Store.State().Settings().FeatureLevel >= cluster.LevelOrigins {
+		return f.record(ctx, c, cluster.CommitHeld, "a user must deploy it, because "+missing.String())
 	}
 	if err != nil {
 		return f.fail(ctx, c, err)

@@ -21,6 +21,11 @@ func (m *Manager) samples(st *cluster.State) (all []metric.SampleSet) {
 		if o.Source.Paused || m.trackers[o.Source.ID] == nil {
 			continue
 		}
+		held := metric.SampleSet{Labels: []string{o.logKey().Key, o.Name(), "source", o.String()}}
+		if last := o.Source.Last; last != nil && last.State == cluster.CommitHeld {
+			held.Add(metric.CommitHeld, 1)
+			all = append(all, held)
+		}
 		a, _ := m.trackers[o.Source.ID].snapshot()
 		// A public repository or a deploy key hides a revoked token from the check.
 		failing := a.Error != nil || a.StatusError != nil && a.StatusError.Code == codeAccess

@@ -21,9 +21,6 @@ type Projects interface {
 
 // handleForProject applies a commit. A new leader applies it again, which changes only what is left.
 func (f *follower) handleForProject(ctx context.Context, o *owner, remote *Remote, ref string, c cluster.SourceCommit) error {
-	if c.State == cluster.CommitHeld {
-		return nil
-	}
 	if err := remote.Fetch(ctx, ref, c.Commit); err != nil {
 		c.Attempts++
 		return f.fail(ctx, c, err)

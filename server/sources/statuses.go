@@ -109,7 +109,7 @@ func (m *Manager) statusOf(u cluster.Unit, c cluster.SourceCommit) forge.Status 
 			s = s.At(m.AppURL(m.Store.State(), u.App))
 		}
 	case cluster.CommitHeld:
-		s.State, s.Description = forge.Pending, "Waiting for approval: the commit would gain rights or remove data"
+		s.State, s.Description = forge.Pending, "Waiting for approval: the commit has risky effects"
 	case cluster.CommitSkipped: // a required check must not stay pending
 		s.State, s.Description = forge.Success, "Skipped: "+c.Reason
 	case cluster.CommitFailed:

@@ -238,7 +238,7 @@ func (m *Manager) release(ctx context.Context, id cluster.AppID, x *cluster.Imag
 		return err
 	}
 	artifact.Prebuilt = x.To.Name
-	return session.Release(ctx, artifact, o)
+	return session.Release(control.AsDeveloperOf(ctx, session.App), artifact, o)
 }
 
 // backUp backs up each volume of volumesOf. It reads the list again after each, because links and mounts need no release.

@@ -10,6 +10,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/store/codec"
 )
 
@@ -47,6 +48,8 @@ type By struct {
 	Request string `json:"request,omitempty"`
 	// Caller is whom Authorize checks, or nil if the control plane makes the change itself. It is not stored.
 	Caller Caller `json:"-"`
+	// Terms are those under which Judge checks the effects. They may be nil, and are not stored.
+	Terms *effect.Terms `json:"-"`
 }
 
 // errUnchanged is returned by apply if there is nothing to change. The proposer sees success. The state and its index
@@ -70,6 +73,7 @@ func Apply(s *cluster.State, index uint64, c Command) (*cluster.State, Outcome, 
 	}
 	revokeOrphanedCredentials(c.by(), s, d)
 	d.RemoveEmptyProjects(s)
+	d.AssignProjectIDs(s, c.by().At)
 	out.Index = index
 	return d.State(), out, nil
 }

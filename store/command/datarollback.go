@@ -26,38 +26,13 @@ type BeginDataRollback struct {
 	Points []cluster.DataPoint
 }
 
-func (c BeginDataRollback) authorize(p permission) error {
-	apps := []*cluster.App{p.state.LookupApp(c.App)}
+func (c BeginDataRollback) authorize(p permission) (err error) {
 	for _, point := range c.Points {
-		apps = append(apps, p.state.AppWithID(point.Database))
-	}
-	var err error
-	for _, app := range apps {
-		if p.state.Protected(app) {
-			err = cmp.Or(err, refusedAs(p.need(cluster.RoleOperator, app.Name), "%s belongs to a protected project", app.Name))
-		} else if app != nil {
-			err = cmp.Or(err, p.needDeveloper(app.Name))
+		if db := p.state.AppWithID(point.Database); db != nil {
+			err = cmp.Or(err, p.needDeveloper(db.Name))
 		}
-	}
-	for _, db := range apps[1:] {
-		err = cmp.Or(err, p.needProtectedUsersOf(db))
 	}
 	return cmp.Or(err, Rollback{App: c.App, To: c.To}.authorize(p))
-}
-
-// needProtectedUsersOf requires an operator of each protected app that is linked to db, which may be nil. The error
-// omits the app, which the caller may not see.
-func (p permission) needProtectedUsersOf(db *cluster.App) error {
-	if db == nil {
-		return nil
-	}
-	for _, name := range p.state.LinkedTo(db.Name) {
-		if p.state.Protected(p.state.LookupApp(name)) && !p.has(cluster.RoleOperator, name) {
-			return cluster.Errorf(cluster.KindForbidden, "role", "permission denied").
-				Because("an app of a protected project is linked to %s", db.Name).WithHint("ask an operator of that project")
-		}
-	}
-	return nil
 }
 
 func (c BeginDataRollback) apply(d *cluster.Draft) (Outcome, error) {

@@ -151,6 +151,7 @@ func settleRelease(b By, d *cluster.Draft, x *cluster.Deployment) {
 	app := *found
 	if x.State == cluster.DeploymentSucceeded {
 		app.Current = x.Release
+		recordRejection(s, &app, found.Current)
 		adoptJobs(b, s, &app, found.Current)
 		adoptPolicies(b, d, &app)
 	} else if current, err := s.Release(x.App, app.Current); err == nil {

@@ -201,11 +201,12 @@ func (c RaiseFeatureLevel) apply(d *cluster.Draft) (Outcome, error) {
 	if s.FeatureLevel < cluster.LevelAppIDs && c.Level >= cluster.LevelAppIDs {
 		d.AssignAppIDs()
 	}
-	if s.FeatureLevel < cluster.LevelOrigins && c.Level >= cluster.LevelOrigins {
-		assignIssuers(d)
-	}
+	migrates := s.FeatureLevel < cluster.LevelOrigins && c.Level >= cluster.LevelOrigins
 	s.FeatureLevel = c.Level
-	d.PutSettings(s)
+	if d.PutSettings(s); migrates {
+		assignIssuers(d)
+		migrateOrigins(c.By, d)
+	}
 	c.event(d, cluster.Event{Action: "cluster.upgraded", Target: fmt.Sprint(c.Level), Text: fmt.Sprintf("all servers are upgraded: feature level %d", c.Level)})
 	return Outcome{}, nil
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"reflect"
@@ -45,11 +46,10 @@ type authorizer interface {
 	authorize(p permission) error
 }
 
-// Authorize returns an error of KindForbidden if the caller of c may not make that change to s. The store calls it for
-// every proposal, so all ways to a change have the same verdict. Call it directly for a plan, or before work that
-// precedes the proposal.
+// Authorize returns an error of KindForbidden if the caller of c may not use that command in s. The store calls it for
+// every proposal, before Judge checks the effects. Call it directly before work that precedes the proposal.
 func Authorize(s *cluster.State, c Command) error {
-	p := permission{s, c.by().Caller}
+	p := permission{state: s, caller: c.by().Caller, restricted: !isRoutine(c)}
 	if p.caller == nil {
 		return nil
 	}
@@ -104,6 +104,8 @@ func appOf(c Command) (cluster.AppName, bool) {
 type permission struct {
 	state  *cluster.State
 	caller Caller
+	// restricted raises the developer role to the operator role in protected projects.
+	restricted bool
 }
 
 func (p permission) checkRule(r rule, c Command) error {
@@ -116,7 +118,7 @@ func (p permission) checkRule(r rule, c Command) error {
 	case appOperator:
 		return p.need(cluster.RoleOperator, app)
 	case clusterDeveloper:
-		return p.needDeveloper("")
+		return cmp.Or(p.needDeveloper(""), p.needDeveloper(app))
 	case clusterOperator:
 		return p.need(cluster.RoleOperator, "")
 	case clusterOwner:
@@ -130,7 +132,11 @@ func errPlatformOnly() error {
 }
 
 func (p permission) need(role cluster.Role, app cluster.AppName) error {
-	return p.caller.Need(p.state, role, app)
+	err := p.caller.Need(p.state, role, app)
+	if err == nil && p.restricted && role == cluster.RoleDeveloper && app != "" && p.state.ProtectorOf(app) != nil {
+		return refusedAs(p.caller.Need(p.state, cluster.RoleOperator, app), "%s belongs to a protected project", app)
+	}
+	return err
 }
 
 func (p permission) has(role cluster.Role, app cluster.AppName) bool { return p.need(role, app) == nil }

@@ -26,7 +26,7 @@ func refusedToAgent(s *cluster.State, c Command) bool {
 func TestCommandsAreClosedToAgentsUnlessListed(t *testing.T) {
 	open := strings.Fields(`CreateApp UpdateApp Scale Restart AdjustProcess StartBuild FinishBuild ApplyPlan RevokeToken CreateService
 		SetStandby CreateVolume AttachVolume AddDomain SetMaintenance SetUpdates ChangeConfig CreateRelease Rollback ArrangeService
-		LinkApp JoinProject`)
+		LinkApp JoinProject SetAutoscale`)
 	for _, entry := range registry[typeUnknown+1:] {
 		name := reflect.TypeOf(entry.zero).Name()
 		if refused := refusedToAgent(&cluster.State{}, entry.zero); refused == slices.Contains(open, name) {
@@ -35,14 +35,8 @@ func TestCommandsAreClosedToAgentsUnlessListed(t *testing.T) {
 	}
 }
 
-func TestAgentsRemoveNothingThroughOpenCommands(t *testing.T) {
-	for _, c := range []Command{
-		ChangeConfig{App: "blog", Unset: []string{"KEY"}}, CreateRelease{App: "blog", UnsetConfig: []string{"KEY"}},
-		CreateRelease{App: "blog", MovesData: true}, Rollback{App: "blog", MovesData: true},
-		Rollback{App: "blog", Fix: &Fix{Unset: []string{"KEY"}}}, LinkApp{App: "blog", To: "db", Replace: true},
-		JoinProject{App: "blog", Unlinks: []cluster.AppName{"db"}}, UpdateProject{Name: "shop", File: &StoredFile{}, Protected: new(false)},
-		StartRun{App: "blog", Command: &cluster.Secret{}},
-	} {
+func TestAgentsCannotUseAllOfAnOpenCommand(t *testing.T) {
+	for _, c := range []Command{UpdateProject{Name: "shop", File: &StoredFile{}, Protected: new(false)}, StartRun{App: "blog", Command: &cluster.Secret{}}} {
 		if !refusedToAgent(&cluster.State{}, c) {
 			t.Errorf("an agent may propose %T %+[1]v", c)
 		}

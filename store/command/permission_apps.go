@@ -140,9 +140,6 @@ func (c SetReviews) authorize(p permission) error {
 	if err := p.needUnit(c.unit()); err != nil {
 		return err
 	}
-	if c.Project != "" && c.Settings != nil && (c.Settings.CopyData || len(c.Settings.Inherit) > 0) {
-		return p.needSecrets(c.Project)
-	}
 	app := p.state.LookupApp(c.App)
 	if app == nil || c.Settings == nil || !c.Settings.CopyData {
 		return nil
@@ -150,9 +147,6 @@ func (c SetReviews) authorize(p permission) error {
 	for _, l := range app.Links {
 		if to := p.state.LookupApp(l.To); to != nil && to.Service != nil && !p.has(cluster.RoleDeveloper, l.To) {
 			return p.needDeveloper(l.To)
-		}
-		if err := p.needUnprotected(l.To, c.App); err != nil {
-			return err
 		}
 	}
 	return nil

@@ -54,7 +54,7 @@ func (p permission) needArchive(id cluster.ArchiveID) error {
 	case x == nil:
 		return nil
 	case p.state.IsLeftoverArchive(x):
-		return refusedAs(p.needDeveloper(""), "the backups belong to a previous app %s", x.App)
+		return cmp.Or(refusedAs(p.needDeveloper(""), "the backups belong to a previous app %s", x.App), p.needDeveloper(x.App))
 	default:
 		return p.needDeveloper(x.App)
 	}
@@ -101,11 +101,6 @@ func (c KeepArchive) authorize(p permission) error {
 func (c NoteRehearsal) authorize(p permission) error { return p.needArchive(c.ID) }
 
 func (c BeginCopy) authorize(p permission) error {
-	if x := p.state.Archive(c.Copy.Archive); x != nil {
-		if err := p.needUnprotected(x.App, c.App); err != nil {
-			return err
-		}
-	}
 	if c.Service != nil {
 		return cmp.Or(c.Service.authorize(p), p.needArchive(c.Copy.Archive))
 	}

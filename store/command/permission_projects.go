@@ -9,6 +9,9 @@ import (
 )
 
 func (p permission) needProject(role cluster.Role, name cluster.ProjectName) error {
+	if project, _ := p.state.Project(name); p.restricted && role == cluster.RoleDeveloper && p.state.ProjectProtected(project) {
+		return refusedAs(p.caller.NeedProject(p.state, cluster.RoleOperator, name), "project %s is protected", name)
+	}
 	return p.caller.NeedProject(p.state, role, name)
 }
 
@@ -18,14 +21,6 @@ func (p permission) needUnit(u cluster.Unit) error {
 		return p.needProject(cluster.RoleDeveloper, u.Project)
 	}
 	return p.needDeveloper(u.App)
-}
-
-// needSecrets requires the role that may take the values and the data of a project elsewhere.
-func (p permission) needSecrets(name cluster.ProjectName) error {
-	if project, _ := p.state.Project(name); p.state.ProjectProtected(project) {
-		return refusedAs(p.needProject(cluster.RoleOperator, name), "project %s is protected", name)
-	}
-	return p.needProject(cluster.RoleDeveloper, name)
 }
 
 // needUnprotected requires the operator role in a protected app, whose password or data would reach an app that is not.
@@ -76,7 +71,8 @@ func (c CreateProject) authorize(p permission) error {
 
 // An adopted app gets the shared variables.
 func (c AdoptApps) authorize(p permission) error {
-	return cmp.Or(p.needSecrets(c.Project), p.needAdoption(c.Project, c.Apps...))
+	p.restricted = true // also as a part of JoinProject
+	return cmp.Or(p.needProject(cluster.RoleDeveloper, c.Project), p.needAdoption(c.Project, c.Apps...))
 }
 
 func (c LeaveProject) authorize(p permission) error {
@@ -101,7 +97,11 @@ func (c DestroyProject) authorize(p permission) error {
 	return p.needProject(cluster.RoleOperator, c.Name)
 }
 
+// The variables of a destroyed project may belong to another team.
 func (c ChangeProjectConfig) authorize(p permission) error {
+	if c.Restore != "" {
+		return p.need(cluster.RoleOperator, "")
+	}
 	return p.needProject(cluster.RoleDeveloper, c.Project)
 }
 
@@ -140,11 +140,21 @@ func (c JoinProject) authorize(p permission) error {
 
 func (c JoinProject) authorizeLinks(p permission) error {
 	for _, to := range slices.Concat(c.Links, slices.Sorted(maps.Keys(c.Variables))) {
+		if KeepsLink(p.state.LookupApp(c.App), to, c.Variables[to]) {
+			continue
+		}
 		if err := (LinkApp{App: c.App, To: to}).authorize(p); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// KeepsLink reports whether a file's link gives an app nothing new, and so needs no role in its target. app may be nil, and
+// variable is "" if the link sets none.
+func KeepsLink(app *cluster.App, to cluster.AppName, variable string) bool {
+	l, exists := cmp.Or(app, &cluster.App{}).LinkTo(to)
+	return exists && (variable == "" || slices.Contains(app.VariablesOf(l), variable))
 }
 
 func (c CreateService) authorize(p permission) error {

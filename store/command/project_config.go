@@ -15,11 +15,44 @@ type ChangeProjectConfig struct {
 	Project cluster.ProjectName
 	Set     map[string]cluster.Secret `cbor:",omitempty"`
 	Unset   []string                  `cbor:",omitempty"`
+	// Restore names a destroyed project of this name. Those of its variables that are not set take the place of Set.
+	Restore cluster.ProjectID `cbor:",omitempty"`
+}
+
+// NoFormerConfig is the error for a project that has no variables to restore.
+func NoFormerConfig(name cluster.ProjectName) error {
+	return cluster.NotFound("config_key", "no destroyed project %s has left shared variables", name).
+		WithHint("list the project's own: paas config -p " + string(name))
+}
+
+// restore returns the variables that c.Restore passes on. The record of that project keeps only those that p has other
+// values for.
+func (c ChangeProjectConfig) restore(p *cluster.Project) (map[string]cluster.Secret, error) {
+	i := slices.IndexFunc(p.FormerConfigs, func(f cluster.FormerConfig) bool { return f.Project == c.Restore })
+	if i < 0 {
+		return nil, NoFormerConfig(p.Name)
+	}
+	set, left := maps.Clone(p.FormerConfigs[i].Config), maps.Clone(p.FormerConfigs[i].Config)
+	maps.DeleteFunc(set, func(key string, _ cluster.Secret) bool { return p.Config[key].Shared != 0 })
+	maps.DeleteFunc(left, func(key string, _ cluster.Secret) bool { return p.Config[key].Shared == 0 })
+	if keys := slices.Sorted(maps.Keys(left)); len(set) == 0 {
+		return nil, cluster.Conflict("config_key", "no variable was restored").Because("project %s has its own %s", p.Name, list(keys)).
+			WithHint("unset those first: paas config unset " + keys[0] + " -p " + string(p.Name))
+	}
+	all := slices.Clone(p.FormerConfigs)
+	if all[i].Config = left; len(left) == 0 {
+		all = slices.Delete(all, i, i+1)
+	}
+	p.FormerConfigs = append([]cluster.FormerConfig(nil), all...)
+	return set, nil
 }
 
 func (c ChangeProjectConfig) apply(d *cluster.Draft) (Outcome, error) {
 	s := d.State()
 	p, err := s.FindProject(c.Project)
+	if err == nil && c.Restore != "" {
+		c.Set, err = c.restore(&p)
+	}
 	if err = cmp.Or(err, checkSecrets(c.Set)); err != nil {
 		return Outcome{}, err
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // DestroyProject destroys all apps of a project and its review environments, and removes its roles, source and repository.
-// Its secrets and shared variables stay for as long as it has data. It is refused while the project is protected, has other
+// Its secrets and shared variables are kept while it has data. It is refused while the project is protected, has other
 // environments, or is used by an app outside of it.
 type DestroyProject struct {
 	By
@@ -73,8 +73,11 @@ func destroyProject(b By, d *cluster.Draft, name cluster.ProjectName) {
 		destroyApp(b, d, app.Name)
 	}
 	p, _ := d.State().Project(name)
+	if d.State().Settings().FeatureLevel >= cluster.LevelOrigins {
+		p.SetConfigAside()
+	}
 	d.PutProject(cluster.Project{Name: name, Secrets: p.Secrets, Former: p.Former, Doomed: p.Doomed, Config: p.Config, Revision: p.Revision,
-		FormerParent: p.Parent})
+		FormerParent: p.Parent, FormerConfigs: p.FormerConfigs})
 	destroyDoomed(b, d, name)
 	if !slices.ContainsFunc(p.Former, d.State().HasData) {
 		d.RemoveProject(name)

@@ -53,6 +53,7 @@ type CreateRelease struct {
 	// IfLatest refuses the release unless it is the app's latest release number; nil accepts any.
 	IfLatest *cluster.ReleaseVersion `cbor:",omitempty"`
 	// MovesData marks a release with another database or volume. Once it is live, it is not rolled back automatically.
+	// Judge sets it.
 	MovesData bool `cbor:",omitempty"`
 }
 

@@ -27,6 +27,12 @@ var addedSinceFormat4 = map[string]string{
 	"cluster.ManualJob.set_by":   "SetJob fills it from level 6 on",
 	"cluster.Token.issuer":       "Downgrade removes it below level 6",
 	"command.RevokeToken.Logout": "Downgrade removes it below level 6",
+
+	"cluster.App.rejections":              "recordRejection checks the level",
+	"cluster.Secret.Overrides":            "releaseplan.MarkOverrides checks the level",
+	"cluster.Project.id":                  "AssignProjectIDs checks the level",
+	"cluster.Project.former_configs":      "destroyProject checks the level",
+	"command.ChangeProjectConfig.Restore": "it names one of Project.FormerConfigs",
 }
 
 func TestReleasedCommandsOfFormat4KeepTheirNumbersAndLevels(t *testing.T) {

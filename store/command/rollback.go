@@ -247,3 +247,11 @@ func skipTrial(d *cluster.Draft, id cluster.DeploymentID) {
 		d.PutDeployment(x)
 	}
 }
+
+// recordRejection updates the rejections of an app whose current release has just replaced previous.
+func recordRejection(s *cluster.State, app *cluster.App, previous cluster.ReleaseVersion) {
+	was, _ := s.Release(app.Name, previous)
+	if now, err := s.Release(app.Name, app.Current); err == nil && was != nil && s.Settings().FeatureLevel >= cluster.LevelOrigins {
+		app.Rejections = app.RejectionsAfter(was, now)
+	}
+}

@@ -1,6 +1,8 @@
 package command
 
 import (
+	"cmp"
+
 	"paas/cluster"
 )
 
@@ -49,6 +51,9 @@ func (c SetTraffic) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if app.OwnTraffic != nil {
 		own := app.OwnTraffic.With(was, now)
+		if d.State().Settings().FeatureLevel >= cluster.LevelOrigins {
+			own = app.OwnTraffic.AfterCommand(was, now)
+		}
 		app.OwnTraffic = &own
 	}
 	d.PutApp(app)
@@ -57,22 +62,17 @@ func (c SetTraffic) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// adoptTraffic applies the rules of the release r that now serves. If it has none, the rules that users set by command
-// apply. The password is kept, and so is sign-in unless r has it.
+// adoptTraffic combines the rules of the release r that now serves with those that users have set by command. The draft must
+// still have the app's record from before that release. Sign-in stays on if it leaves the file.
 func adoptTraffic(b By, d *cluster.Draft, r *cluster.Release, app *cluster.App) {
-	var was cluster.TrafficRules
-	if app.Traffic != nil {
-		was = *app.Traffic
-	}
-	now := was
-	if app.OwnTraffic != nil {
-		now = *app.OwnTraffic
+	s, file := d.State(), r.Processes[cluster.ProcessWeb].Traffic
+	was, own := *cmp.Or(app.Traffic, &cluster.TrafficRules{}), s.CommandTraffic(s.LookupApp(app.Name))
+	now := own.WithFile(file)
+	if file != nil && s.Settings().FeatureLevel < cluster.LevelOrigins { // older servers replace all rules
+		now, own.SignIn, own.Except = *file, false, nil
 	}
 	word := "rules of paas.toml"
-	if from := r.Processes[cluster.ProcessWeb].Traffic; from != nil {
-		own := now.With(cluster.TrafficRules{}, cluster.TrafficRules{})
-		app.OwnTraffic, now = &own, *from
-	} else {
+	if own.User, own.PasswordHash, app.OwnTraffic = "", "", &own; file == nil {
 		app.OwnTraffic, word = nil, sentence(d, "traffic.set/no-rules", r.Version)
 	}
 	now.User, now.PasswordHash = was.User, was.PasswordHash

@@ -59,8 +59,9 @@ func TestTrafficRules(t *testing.T) {
 }
 
 // The rules that users set by command, and the password, apply before and after a release with its own rules.
-func TestRulesOfAReleaseGoWithIt(t *testing.T) {
-	r := withApp(t)
+// The logs of released versions must replay to the same rules and events.
+func TestRulesOfAReleaseReplaceAllOthersBelowTheLevelOfOrigins(t *testing.T) {
+	r := withOlderApp(t)
 	r.deploy(1, cluster.DeploymentSucceeded)
 	own := cluster.TrafficRules{User: "staging", PasswordHash: "$argon2id$x", Deny: []string{"203.0.113.66/32"}}
 	r.must(SetTraffic{By: by(9), App: "blog", Rules: &own})

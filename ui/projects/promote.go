@@ -57,7 +57,7 @@ func showPromotion(c *web.Confirmation, plan *api.PromotionPlan) {
 		}
 		list := web.Changes{Title: fmt.Sprintf("%s: %s of %s to %s", s.Service, s.Release, s.From, s.To)}
 		if p := s.Preview; p != nil {
-			list.Lines = web.ChangeLines(p.Changes)
+			list.Lines = append(web.EffectLines(p.Effects, p.Moves), web.ChangeLines(p.Changes)...)
 			for _, text := range p.Warnings {
 				list.Lines = append(list.Lines, web.Change{Sign: "!", Text: text})
 			}

@@ -6,6 +6,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/effect"
 )
 
 // Outcome is the result of a form or of a task.
@@ -92,7 +93,7 @@ func (c *Confirmation) ShowPreview(p *api.Preview) {
 	}
 	c.Changes = append(c.Changes, Changes{Title: "Changes", Lines: ChangeLines(p.Changes)}, kept, warnings)
 	c.Changes = slices.DeleteFunc(c.Changes, func(list Changes) bool { return len(list.Lines) == 0 })
-	if c.AskAboutMoves(p.Moves); p.Downtime != "" {
+	if c.showEffects(p.Effects, p.Moves); p.Downtime != "" {
 		c.Warning = p.Effect()
 	} else {
 		c.Text = slices.Insert(c.Text, 0, p.Effect())
@@ -107,16 +108,20 @@ func ChangeLines(all []api.PlanChange) (lines []Change) {
 	return lines
 }
 
-// AskAboutMoves lists the moves to other data first, and requires a separate confirmation if there are any.
-func (c *Confirmation) AskAboutMoves(moves []api.DataMove) {
-	if len(moves) == 0 {
-		return
+// showEffects lists the risky effects first, and requires a separate confirmation if there are moves.
+func (c *Confirmation) showEffects(effects effect.List, moves []api.DataMove) {
+	if lines := EffectLines(effects, moves); lines != nil {
+		c.Changes = slices.Insert(c.Changes, 0, Changes{Title: "Risky effects", Lines: lines})
+		c.MovesData, c.Risky = len(moves) > 0, true
 	}
-	list := Changes{Title: "Moves to other data"}
-	for _, m := range moves {
-		list.Lines = append(list.Lines, Change{Sign: "!", Text: m.String()})
+}
+
+// EffectLines returns the risky effects of a preview or a plan as lines.
+func EffectLines(effects effect.List, moves []api.DataMove) (lines []Change) {
+	for _, text := range api.Risks(effects, moves) {
+		lines = append(lines, Change{Sign: "!", Text: text})
 	}
-	c.Changes, c.MovesData, c.Risky = append([]Changes{list}, c.Changes...), true, true
+	return lines
 }
 
 // Option is one of several ways to make a change.

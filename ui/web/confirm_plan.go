@@ -16,7 +16,10 @@ func (c *Confirmation) ShowPlan(plan *api.ProjectPlan) {
 		c.Changes = append(c.Changes, changesOf(s))
 	}
 	c.addNotes("Notes", "i", plan.Notes)
-	c.AskAboutMoves(plan.Moves)
+	c.showEffects(plan.Effects, plan.Moves)
+	if plan.Parent != "" {
+		c.Text = append(c.Text, fmt.Sprintf("%s is an environment of %s, whose roles apply to it.", plan.Project, plan.Parent))
+	}
 	if plan.Verdict != nil {
 		c.Text = append(c.Text, project.Verdict(plan.Verdict))
 	}

@@ -1,0 +1,81 @@
+package effect
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"paas/cluster"
+	"paas/cluster/urlpath"
+)
+
+// compareAccess finds the clients that can newly reach the app. A new app is meant to be public, and a further domain
+// admits nobody who could not use the default one.
+func (c appChange) compareAccess() {
+	for _, p := range c.now.app.Ports {
+		same := func(old cluster.PublicPort) bool {
+			return old.SameName(p) && old.Target == p.Target && cluster.PrefixesCover(old.Allow, p.Allow)
+		}
+		if !slices.ContainsFunc(c.was.app.Ports, same) {
+			c.add(Opens, "port "+p.Name(), "opens %s of %s to %s", p.Title(), c.name, strings.Join(p.Allow, ", "))
+		}
+	}
+	if c.now.private() {
+		return
+	}
+	if c.was.private() {
+		c.add(Opens, "web", "makes %s public", c.name)
+	}
+	if c.was.app.Traffic != nil {
+		c.compareRules(c.was.app.Traffic, cmp.Or(c.now.app.Traffic, &cluster.TrafficRules{}))
+	}
+	if c.was.app.Current == 0 {
+		return
+	}
+	routed := append(c.was.routedPorts(), c.was.release.Processes[cluster.ProcessWeb].Port)
+	for _, port := range c.now.routedPorts() {
+		if !slices.Contains(routed, port) {
+			c.add(Opens, "web port "+strconv.Itoa(port), "makes port %d of %s public", port, c.name)
+		}
+	}
+}
+
+// private reports whether a Compose file keeps the service from the routers.
+func (s side) private() bool {
+	return s.release.Declaration != nil && s.release.Declaration.Type() != cluster.ProcessWeb
+}
+
+// routedPorts returns the container ports that the app's domains name.
+func (s side) routedPorts() (ports []int) {
+	for d := range s.state.DomainsOf(s.app.Name) {
+		if d.Port != 0 {
+			ports = append(ports, d.Port)
+		}
+	}
+	return ports
+}
+
+func (c appChange) compareRules(was, now *cluster.TrafficRules) {
+	switch {
+	case len(was.Allow) == 0:
+	case len(now.Allow) == 0:
+		c.add(Opens, "allow", "removes the allowlist of %s", c.name)
+	case !cluster.PrefixesCover(was.Allow, now.Allow):
+		c.add(Opens, "allow", "widens the allowlist of %s to %.200s", c.name, strings.Join(now.Allow, ", "))
+	}
+	if !cluster.PrefixesCover(now.Deny, was.Deny) {
+		c.add(Opens, "deny", "admits addresses that %s has denied", c.name)
+	}
+	if was.User != "" && now.User == "" {
+		c.add(Opens, "basic auth", "removes the password of %s", c.name)
+	}
+	if was.SignIn && !now.SignIn {
+		c.add(Opens, "sign-in", "turns off sign-in for %s", c.name)
+	}
+	for _, path := range now.Except {
+		if was.SignIn && !slices.ContainsFunc(was.Except, func(old string) bool { return urlpath.HasPrefix(path, old) }) {
+			c.add(Opens, path, "serves %s of %s without sign-in", path, c.name)
+		}
+	}
+}

@@ -1,0 +1,100 @@
+package effect
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"paas/cluster"
+)
+
+// Of returns the risky effects of a change. It compares the current releases, so the caller must first end the deployments
+// that it expects to succeed. Temporary apps have no effects: they follow the restrictions of their originals, and their data
+// is disposable. Its only errors are those of databases, which may be nil.
+func Of(d cluster.Diff, databases Databases) (List, error) {
+	if renames(d) {
+		return nil, nil
+	}
+	f := &finder{Diff: d, databases: databases}
+	for _, name := range slices.Sorted(maps.Keys(d.ChangedApps())) {
+		c := appChange{f, name, sideOf(d.Old, name), sideOf(d.New, name)}
+		switch {
+		case c.was.temporary() || c.now.temporary():
+		case c.now.exists:
+			c.compareAccess()
+			c.compareBorders()
+			c.compareData()
+			c.compareCode()
+			c.compareSettings()
+		case c.was.exists && c.was.app.Project != nil:
+			c.add(Destroys, "", "destroys service %s", c.was.app.Project.Service)
+		case c.was.exists:
+			c.add(Destroys, "", "destroys app %s", name)
+		}
+	}
+	f.compareVolumes()
+	f.compareBackups()
+	f.compareProjects()
+	slices.SortStableFunc(f.found, func(a, b Effect) int { return cmp.Compare(a.App, b.App) })
+	return f.found, f.err
+}
+
+// renames reports whether an app has another name. That rewrites all that refers to the app, and changes nothing else.
+func renames(d cluster.Diff) bool {
+	names := map[cluster.AppID]cluster.AppName{}
+	for app := range cluster.Versions(d.Apps()) {
+		if other, seen := names[app.Identity()]; seen && other != app.Name {
+			return true
+		}
+		names[app.Identity()] = app.Name
+	}
+	return false
+}
+
+// finder is one call of Of.
+type finder struct {
+	cluster.Diff
+	databases Databases
+	found     List
+	err       error
+}
+
+func (f *finder) record(e Effect, format string, args ...any) {
+	if e.Text = fmt.Sprintf(format, args...); !slices.Contains(f.found, e) {
+		f.found = append(f.found, e)
+	}
+}
+
+// side is an app before or after the change. Records that do not exist are empty.
+type side struct {
+	state   *cluster.State
+	app     *cluster.App
+	release *cluster.Release
+	exists  bool
+}
+
+func sideOf(s *cluster.State, name cluster.AppName) side {
+	app := s.LookupApp(name)
+	if app == nil || app.Destroying {
+		return side{state: s, app: &cluster.App{Name: name}, release: &cluster.Release{}}
+	}
+	r, _ := s.Release(name, app.Current)
+	return side{s, app, cmp.Or(r, &cluster.Release{}), true}
+}
+
+func (s side) temporary() bool { return s.exists && s.state.Temporary(s.app) }
+
+// appChange compares one app.
+type appChange struct {
+	*finder
+	name     cluster.AppName
+	was, now side
+}
+
+func (c appChange) add(k Kind, subject, format string, args ...any) {
+	c.record(Effect{Kind: k, App: c.name, Subject: subject}, format, args...)
+}
+
+// released reports whether another release serves.
+func (c appChange) released() bool { return c.was.app.Current != c.now.app.Current }

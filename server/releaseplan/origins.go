@@ -1,0 +1,39 @@
+package releaseplan
+
+import (
+	"fmt"
+	"slices"
+
+	"paas/cluster"
+)
+
+// MarkOverrides sets Secret.Overrides in those values of a user's command that replace the ones of a Compose file.
+func MarkOverrides(st *cluster.State, app *cluster.App, set map[string]cluster.Secret) {
+	if app == nil || st.Settings().FeatureLevel < cluster.LevelOrigins {
+		return
+	}
+	stated := st.FileKeys(app)
+	for key, value := range set {
+		value.Overrides = app.Config[key].Overrides || slices.Contains(stated, key)
+		set[key] = value
+	}
+}
+
+// TrafficWarnings names the rules of an app's file that do not apply, because a command has restricted the app in their place.
+func TrafficWarnings(st *cluster.State, app *cluster.App) (warnings []string) {
+	file, rules := st.FileTraffic(app), app.Traffic
+	if file == nil || rules == nil {
+		return nil
+	}
+	ignored := func(key, setting string) {
+		warnings = append(warnings, fmt.Sprintf("%s in the file has no effect, because a command has set %s; see: paas traffic -a %s",
+			key, setting, app.Name))
+	}
+	if len(file.Allow) > 0 && !slices.Equal(file.Allow, rules.Allow) {
+		ignored("allow", "the allowlist")
+	}
+	if file.SignIn && !slices.Equal(file.Except, rules.Except) {
+		ignored("except", "sign-in")
+	}
+	return warnings
+}

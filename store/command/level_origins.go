@@ -1,0 +1,41 @@
+package command
+
+import (
+	"slices"
+
+	"paas/cluster"
+)
+
+// migrateOrigins derives the records of cluster.LevelOrigins from an older state. It changes nothing that serves.
+func migrateOrigins(b By, d *cluster.Draft) {
+	s := d.State()
+	for found := range s.Apps() {
+		app := *found
+		var previous *cluster.Release
+		for r := range s.Releases(app.Name) {
+			if r.State != cluster.ReleaseSucceeded {
+				continue
+			}
+			if previous != nil {
+				app.Rejections = app.RejectionsAfter(previous, r)
+			}
+			previous = r
+		}
+		// The file's allowlist has replaced an older one, which must not return in its place.
+		if file := s.FileTraffic(found); file != nil && len(file.Allow) > 0 && app.OwnTraffic != nil && app.Traffic != nil &&
+			slices.Equal(app.Traffic.Allow, file.Allow) {
+			app.OwnTraffic = new(*app.OwnTraffic)
+			app.OwnTraffic.Allow = nil
+		}
+		if app.Rejections != nil || app.OwnTraffic != found.OwnTraffic {
+			d.PutApp(app)
+		}
+	}
+	d.AssignProjectIDs(&cluster.State{}, b.At)
+	for found := range d.State().Projects() {
+		if p := *found; !p.Kept && len(s.Members(p.Name)) == 0 {
+			p.SetConfigAside()
+			d.PutProject(p)
+		}
+	}
+}
