@@ -243,7 +243,8 @@ func TestANewProjectGetsOldVariablesOnlyOnRequest(t *testing.T) {
 		if h.must(err); old.ID == "" || now.ID == old.ID || now.HasFormerConfig {
 			t.Errorf("the project %s became %+v", old.ID, now)
 		}
-		h.await("the variable is back", func() bool { return h.configOf("shop-api")["PAY_TOKEN"] == "old" })
+		h.await("the variable is back", func() bool { return h.server.Store.State().LookupApp("shop-api").Config["PAY_TOKEN"].Shared != 0 })
+		h.wantConfig("shop-api", "PAY_TOKEN=old")
 	})
 }
 
