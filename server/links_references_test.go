@@ -229,3 +229,28 @@ func TestTheDatabaseThatAnUpgradeLeavesNamesItsSuccessor(t *testing.T) {
 		}
 	})
 }
+
+func TestAReferenceFollowsAnApplyToAnotherDatabase(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHostWithDatabases(t)
+		h.apply(separateLoginFile)
+		h.configure("shop-web", "DIRECT_URL:=${db.direct_url}")
+		file := h.translate(strings.NewReplacer("[db]", "[other]", "_DB", "_OTHER").Replace(separateLoginFile))
+		file.MoveData = true
+		h.must(errorOf(h.client.PrepareProject(t.Context(), file, nil)))
+		web := file.Services[slices.IndexFunc(file.Services, func(s api.ProjectService) bool { return s.Name == "web" })]
+		h.must(errorOf(h.client.ApplyService(t.Context(), "shop-web",
+			api.ApplyService{Project: file.Name, Service: web, IfRelease: h.latestOf("shop-web"), MoveData: true}, nil)))
+		h.wantLoginOf("shop-web", "shop-other")
+	})
+}
+
+func TestALiteralUserInAFileFollowsItsPassword(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, file := newHostWithDatabases(t), strings.Replace(separateLoginFile, "$SERVICE_DATABASE_USER_DB", "app", 1)
+		h.apply(file)
+		h.must(errorOf(h.client.RotatePassword(t.Context(), "shop-db", nil)))
+		h.apply(file)
+		h.wantConfig("shop-web", "PGUSER=app2")
+	})
+}

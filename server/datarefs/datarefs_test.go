@@ -124,3 +124,9 @@ func TestARollbackKeepsTheVariablesThatChooseData(t *testing.T) {
 		}
 	}
 }
+
+func TestNoReferenceIsStoredWhileAServerIsOlder(t *testing.T) {
+	if s := withLinks().Mark(cluster.Secret{}, converted("PGHOST", "db.internal")); s.Links != nil {
+		t.Errorf("got %v", s.Links)
+	}
+}

@@ -122,7 +122,7 @@ func (t *translator) derived(value cluster.Redacted) bool {
 	}
 	isDatabase := isPlaceholder(host) && t.variables[cluster.References(host)[0]].Kind == api.VariableDatabase
 	if isDatabase && scheme == "" { // a whole URL with a path or options, or a host with a port
-		return true
+		return path+query == "" || strings.HasSuffix(t.variables[cluster.References(host)[0]].Part, string(cluster.PartURL))
 	}
 	return (isDatabase || slices.Contains(slices.Collect(maps.Values(t.hosts)), host)) && (password == "" || isPlaceholder(password)) &&
 		(query == "" || isPlaceholder(password) && !strings.HasPrefix(scheme, "http"))

@@ -28,6 +28,7 @@ func TestOnlyValuesThatPointIntoTheProjectAreDerived(t *testing.T) {
 
 		"https://shop.example.com/hooks/9f8e7d6c":          false,
 		"https://chosen@shop.example.com/1":                false,
+		passwordPlaceholder + "?token=chosen":              false,
 		"production":                                       false,
 		"shop@shop.example.com":                            false,
 		"store://app:chosen@store:9000":                    false,
