@@ -77,6 +77,8 @@ type Result struct {
 	LocalFiles []LocalFile
 
 	loader *loader
+	// selected is set if an option or COMPOSE_PROJECT_NAME has named the project.
+	selected bool
 }
 
 // Locate adds the file and line to a note from the server, and the file's message for an unset variable.
@@ -242,6 +244,7 @@ func (l *loader) read() (details types.ConfigDetails, err error) {
 func (l *loader) findName() error {
 	name, _ := l.lookupMarked("COMPOSE_PROJECT_NAME")
 	if l.Project.Name = cluster.ProjectName(cmp.Or(l.Name, l.tracer.conceal(name))); l.Project.Name != "" {
+		l.selected = true
 		return l.Project.Name.Validate()
 	}
 	for _, d := range l.documents {

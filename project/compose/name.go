@@ -9,10 +9,7 @@ import (
 // NamesProject reports whether the user has selected the project, or the file names its existing apps. Otherwise the name of
 // the file or its directory may match a project by chance.
 func (r *Result) NamesProject() bool {
-	if r.loader == nil || r.loader.Name != "" {
-		return true
-	}
-	if name, _ := r.loader.lookupMarked("COMPOSE_PROJECT_NAME"); name != "" {
+	if r.loader == nil || r.selected {
 		return true
 	}
 	return slices.ContainsFunc(r.loader.Deployed.Apps, func(app api.AppInfo) bool {
