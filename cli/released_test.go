@@ -34,6 +34,11 @@ var released string
 //go:embed testdata/format3.commands
 var format3Commands string
 
+// format4Commands is the same list for commit f9b2008f.
+//
+//go:embed testdata/format4.commands
+var format4Commands string
+
 // corrected are spellings that led to a wrong command. With a build as argument, "releases output" prints its log as
 // before.
 var corrected = map[string]string{"releases:output": "releases output"}
@@ -43,6 +48,7 @@ var corrected = map[string]string{"releases:output": "releases output"}
 func TestReleasedCommandsAreAccepted(t *testing.T) {
 	t.Run("f6c8638", func(t *testing.T) { checkReleasedCommands(t, released) })
 	t.Run("1f2dbb25", func(t *testing.T) { checkReleasedCommands(t, format3Commands) })
+	t.Run("f9b2008f", func(t *testing.T) { checkReleasedCommands(t, format4Commands) })
 }
 
 func checkReleasedCommands(t *testing.T, list string) {

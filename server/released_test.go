@@ -32,7 +32,7 @@ func TestReleasedServerDataOpens(t *testing.T) { released.Each(t, checkReleasedS
 func checkReleasedServerDataOpens(t *testing.T, format int, dir string) {
 	l := layout{filepath.Join(dir, "data")}
 	// The test's date is within the certificate's validity; after that it would be renewed.
-	made := time.Date(2026, 12, map[int]int{1: 18, 2: 26, 3: 32}[format], 0, 0, 0, 0, time.UTC)
+	made := time.Date(2026, 12, map[int]int{1: 18, 2: 26, 3: 32, 4: 33}[format], 0, 0, 0, 0, time.UTC)
 	identity, err := openTrust(l, "other.example.test", sans{ips: []net.IP{net.IPv4(172, 17, 0, 1)}}, made)
 	if err != nil {
 		t.Fatal(err)
@@ -71,8 +71,11 @@ func checkReleasedServerDataOpens(t *testing.T, format int, dir string) {
 		checkReleasedDataBackups(t, identity, l, st)
 	}
 	if format > 2 {
-		checkReleasedProject(t, identity, st)
-		checkReleasedDelivery(t, identity, st)
+		checkReleasedProject(t, format, identity, st)
+		checkReleasedDelivery(t, format, identity, st)
+	}
+	if format > 3 {
+		checkReleasedFormat4(t, identity, st)
 	}
 }
 
@@ -178,13 +181,13 @@ func releasedState(t *testing.T, l layout, self cluster.NodeID) *cluster.State {
 func TestReleasedBackupOpens(t *testing.T) {
 	released.Each(t, func(t *testing.T, format int, dir string) {
 		t.Parallel()
-		f, err := os.Open(filepath.Join(dir, map[int]string{1: "state.backup", 2: "final.backup", 3: "final.backup"}[format]))
+		f, err := os.Open(filepath.Join(dir, map[int]string{1: "state.backup", 2: "final.backup", 3: "final.backup", 4: "final.backup"}[format]))
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer f.Close()
 		l := layout{filepath.Join(dir, "restored")}
-		if v, err := Restore(t.Context(), l.dir, released.Passphrase, f); err != nil || v.Apps != map[int]int{1: 2, 2: 5, 3: 12}[format] {
+		if v, err := Restore(t.Context(), l.dir, released.Passphrase, f); err != nil || v.Apps != map[int]int{1: 2, 2: 5, 3: 12, 4: 20}[format] {
 			t.Fatalf("got %+v, %v", v, err)
 		}
 		host, err := openTrust(l, "other.example.test", sans{ips: []net.IP{net.IPv4(172, 17, 0, 1)}}, time.Now())
@@ -197,8 +200,11 @@ func TestReleasedBackupOpens(t *testing.T) {
 			checkReleasedDataBackups(t, host, layout{filepath.Join(dir, "data")}, st)
 		}
 		if format > 2 {
-			checkReleasedProject(t, host, st)
-			checkReleasedDelivery(t, host, st)
+			checkReleasedProject(t, format, host, st)
+			checkReleasedDelivery(t, format, host, st)
+		}
+		if format > 3 {
+			checkReleasedFormat4(t, host, st)
 		}
 	})
 }

@@ -81,9 +81,33 @@ func (f *fleet) awaitFeatureLevel() {
 }
 
 // TestFaultClusterRollingFromRelease lets the last release upgrade itself with "paas cluster upgrade". No request
-// fails, and a project that it has applied keeps its data, even that inside containers.
+// fails, and a project that it has applied keeps its data and its images.
 func TestFaultClusterRollingFromRelease(t *testing.T) {
+	f, dir := rollFromRelease(t, releasedProgram(t, fourthRelease))
+	f.must(dir, "plan", "--exit-code")
+	f.must(dir, "apply", "--yes")
+	f.servicePrints("app", "cat /data/f /storage/f /data/store/f | grep -c $KEY | sed s/^/kept:/", "kept:3")
+	f.checkMountsProject(dir)
+}
+
+// TestFaultClusterRollingFromThirdRelease starts from a version that kept some data inside containers, and whose routers
+// lack some rules.
+func TestFaultClusterRollingFromThirdRelease(t *testing.T) {
 	released := releasedProgram(t, thirdRelease)
+	f, dir := rollFromRelease(t, released)
+	out, errs, _ := f.paas(dir, "apply", "--yes")
+	contains(t, "the refusal", out+errs, "paas ps stop")
+	f.servicePrints("app", "cat /data/f /storage/f /data/store/f | grep -c $KEY | sed s/^/kept:/", "kept:3")
+	f.must(dir, "ps", "stop", "-a", "mounts-app")
+	f.must(dir, "apply", "--yes")
+	f.must(dir, "ps", "start", "-a", "mounts-app")
+	f.servicePrints("app", "grep -c $KEY /data/f | sed s/^/kept:/", "kept:1")
+	f.checkMountsProject(dir)
+	f.checkReleasedRouter(released)
+}
+
+// rollFromRelease returns a cluster that was upgraded under load, and the directory of its project.
+func rollFromRelease(t *testing.T, released string) (*fleet, string) {
 	f := newFleet(t, plan{kind: "rollingold", servers: 3, agents: 1, program: released})
 	current := f.bin
 	f.bin = released
@@ -103,19 +127,10 @@ func TestFaultClusterRollingFromRelease(t *testing.T) {
 	f.upgradeUnderLoad("v9.0.1", "shop", "solo")
 	f.bin = current
 	f.awaitFeatureLevel()
-
-	out, errs, _ := f.paas(dir, "apply", "--yes")
-	contains(t, "the refusal", out+errs, "paas ps stop")
-	f.servicePrints("app", "cat /data/f /storage/f /data/store/f | grep -c $KEY | sed s/^/kept:/", "kept:3")
-	f.must(dir, "ps", "stop", "-a", "mounts-app")
-	f.must(dir, "apply", "--yes")
-	f.must(dir, "ps", "start", "-a", "mounts-app")
-	f.servicePrints("app", "grep -c $KEY /data/f | sed s/^/kept:/", "kept:1")
-	f.checkMountsProject(dir)
-	f.checkReleasedRouter(released)
+	return f, dir
 }
 
-// checkReleasedRouter adds a router of the last release to the upgraded cluster. The rules that it would ignore are
+// checkReleasedRouter adds a router of the third release to the upgraded cluster. The rules that it would ignore are
 // refused until it is upgraded, and then it applies them.
 func (f *fleet) checkReleasedRouter(released string) {
 	old, current := f.spare, f.bin

@@ -186,16 +186,21 @@ func TestFaultComposeDifferential(t *testing.T) {
 
 // TestFaultComposeFromRelease applies the projects with the last release, and plans them after an upgrade.
 func TestFaultComposeFromRelease(t *testing.T) {
-	// corrections has a part of each plan that is not empty.
+	t.Run(fourthRelease, func(t *testing.T) { planAfterUpgrade(t, fourthRelease, nil) })
 	corrections := map[string]string{
 		"case-bind-writable": "save the files with paas cp",
 		"case-ports":         "a debugger there would let anyone run code",
 		"case-seed-slow":     "now it runs once more and completes",
 	}
+	t.Run(thirdRelease, func(t *testing.T) { planAfterUpgrade(t, thirdRelease, corrections) })
+}
+
+// planAfterUpgrade plans the projects that a release has applied. corrections has a part of each plan that is not empty.
+func planAfterUpgrade(t *testing.T, release string, corrections map[string]string) {
 	h := placeHost(t)
 	t.Cleanup(h.purge)
 	current := h.bin
-	h.bin = releasedProgram(t, "1f2dbb25")
+	h.bin = releasedProgram(t, release)
 	h.start()
 	buildIdleImage(h)
 	var applied []*composeCase
