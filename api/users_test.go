@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	. "paas/api"
+	"paas/api/apitest"
 	"paas/api/rest"
 	"paas/cluster"
 )
@@ -69,5 +70,22 @@ func TestWrongPasswordsAreThrottled(t *testing.T) {
 		`{"user":"maria","password":"correct horse battery","name":"x"}`)
 	if res.StatusCode != http.StatusTooManyRequests || res.Header.Get("Retry-After") == "" {
 		t.Errorf("got %d, Retry-After %q, want 429 with one", res.StatusCode, res.Header.Get("Retry-After"))
+	}
+}
+
+func TestReleasedClientsGetOnlyTheRolesThatTheyKnow(t *testing.T) {
+	s := newServer(t)
+	rights := cluster.Rights{Role: cluster.RoleVisitor,
+		Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleVisitor, "shop": cluster.RoleOwner}}
+	s.fake.Data = &apitest.Data{Users: []UserInfo{{User: cluster.User{Name: "vera", Rights: rights}}}}
+	for version, want := range map[string]cluster.Role{"fe16b46": cluster.RoleNone, "1f2dbb25-dirty": cluster.RoleNone,
+		"v0.1.0-9-g1f2dbb25": cluster.RoleNone, "f9b2008f": cluster.RoleVisitor, "": cluster.RoleVisitor} {
+		users, err := s.clientWith(t, ClientConfig{Token: "admin", Version: version}).Users(t.Context())
+		if err != nil || users[0].Role != want || users[0].Apps["blog"] != want || users[0].Apps["shop"] != cluster.RoleOwner {
+			t.Errorf("%q: got %+v, %v", version, users, err)
+		}
+	}
+	if rights.Apps["blog"] != cluster.RoleVisitor {
+		t.Error("the stored user was modified")
 	}
 }

@@ -42,7 +42,7 @@ func humaConfig(cfg Config) huma.Config {
 			c := humaecho.Unwrap(hc)
 			logProblem(c.Request().Context(), cfg.Logger, c.Path(), v.cause)
 		}
-		return v, nil
+		return forClient(hc.Header("User-Agent"), v), nil
 	}}
 	return c
 }
