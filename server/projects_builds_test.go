@@ -10,6 +10,8 @@ import (
 	"paas/project"
 	"paas/project/compose"
 	"paas/scripts/fixture"
+	"paas/server/control"
+	"paas/store/command"
 )
 
 func TestAddressVariablesFollowTheMainDomain(t *testing.T) {
@@ -56,6 +58,30 @@ func TestANewDomainRebuildsAServiceThatEmbedsIt(t *testing.T) {
 		}
 		if _, err := h.client.AddDomain(t.Context(), "shop-web", api.AddDomain{Host: "shop.example.com"}); err != nil || !builds() || builds() {
 			t.Errorf("want one build for the new domain: %v", err)
+		}
+	})
+}
+
+func TestAReleaseKeepsAKeyedDigestOfItsBuild(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, ctx := newHost(t), t.Context()
+		dir := fixture.Dir(t, map[string]string{"Dockerfile": "FROM base", "Procfile": "web: ok",
+			"compose.yaml": `{name: shop, services: {web: {ports: ["80"], build: {args: {PIN: "1234"}}}}}`})
+		file, err := compose.Load(ctx, compose.Options{Dir: dir, Lookup: func(string) (string, bool) { return "", false }})
+		h.must(err)
+		plan, _ := h.plan(file.Project)
+		h.must(errorOf(project.Apply(ctx, h.client, file, plan, func(string) func(api.Progress) { return nil })))
+		_, r := releasedApp(t, h.server.Store.State(), "shop-web")
+		plain := file.Project.Services[0].Build.Digest
+		if r.SourceDigest == "" || r.SourceDigest == plain {
+			t.Errorf("the release has the digest %q", r.SourceDigest)
+		}
+		older, err := h.server.Store.Propose(ctx, command.CreateRelease{By: control.Platform(), App: r.App, Image: r.Image,
+			Processes: r.Processes, Rollout: r.Rollout, Declaration: r.Declaration, Origin: r.Origin, SourceDigest: plain, Description: "Apply"})
+		h.must(err)
+		h.must(h.client.WatchDeployment(ctx, r.App, older.Deployment, func(api.Progress) {}))
+		if plan, _ := h.plan(file.Project); plan.Services[0].NeedsSource {
+			t.Error("a release with the digest of an earlier version is built again")
 		}
 	})
 }

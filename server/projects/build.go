@@ -46,7 +46,19 @@ func (p *pass) buildOptions(s *service) (_ *builder.Service, digest string, err 
 	return o, digest, nil
 }
 
-// builtFrom reports whether a release has the build with a digest.
-func (s *service) builtFrom(r *cluster.Release, digest string) bool {
-	return r.SourceDigest == digest || r.SourceDigest != "" && r.SourceDigest == s.Build.FormerDigest
+// storedDigest returns the form of a build's digest that a release keeps. The client's hash covers the arguments, so a
+// reader of the state could test guesses of them. A server below cluster.LevelOrigins would rebuild for a keyed one.
+func (p *pass) storedDigest(digest string) string {
+	if digest == "" || p.st.Settings().FeatureLevel < cluster.LevelOrigins {
+		return digest
+	}
+	mac := p.Sealer.NewMAC()
+	_, _ = fmt.Fprintf(mac, "build digest %q", digest) // hashes never fail
+	return fmt.Sprintf("%x", mac.Sum(nil))
+}
+
+// builtFrom reports whether a release has the build with one of the digests. Older releases store it without a key.
+func (p *pass) builtFrom(r *cluster.Release, digest, former string) bool {
+	matches := func(d string) bool { return r.SourceDigest == d || r.SourceDigest == p.storedDigest(d) }
+	return matches(digest) || former != "" && matches(former)
 }

@@ -179,8 +179,8 @@ func (p *pass) compareImage(s *service, u *update) error {
 			return at("image", err)
 		}
 		s.record(op, "image", "%s", strings.TrimPrefix(was.Prebuilt+" → "+s.Image, " → "))
-	case s.Build != nil && !s.builtFrom(was, digest):
-		s.record(op, "build", "source %.12s", digest)
+	case s.Build != nil && !p.builtFrom(was, digest, s.Build.FormerDigest):
+		s.record(op, "build", "source %.12s", p.storedDigest(digest))
 	case p.project.Pull && (s.Image != "" || s.Build != nil):
 		u.IfNewer = true
 		s.record(change, "image", "pull again, and release if it is newer")
@@ -195,7 +195,7 @@ func (p *pass) compareImage(s *service, u *update) error {
 	default:
 		return nil
 	}
-	u.newImage, u.build, u.SourceDigest = true, build, digest
+	u.newImage, u.build, u.SourceDigest = true, build, p.storedDigest(digest)
 	return nil
 }
 
