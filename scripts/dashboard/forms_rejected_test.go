@@ -109,3 +109,17 @@ func TestSearchFindsThePagesOfTheOpenApp(t *testing.T) {
 		t.Errorf("without the app: status %d", status)
 	}
 }
+
+func TestTheAllowlistFormShowsWarnings(t *testing.T) {
+	m := newFakeCluster(3, 4, 8)
+	for i := range m.Data.Apps {
+		m.Data.Apps[i].Traffic.Notes = []string{"the app now blocks your address"}
+	}
+	send := senderTo(t, m)
+	_, page := send("GET", "/apps/shop/settings", "", nil)
+	key := regexp.MustCompile(`name="key" value="([^"]+)"`).FindStringSubmatch(page)[1]
+	status, page := send("POST", "/apps/shop/traffic", "/apps/shop/settings", url.Values{"key": {key}, "allow": {"192.0.2.7"}})
+	if !strings.Contains(page, "The app now blocks your address.") {
+		t.Errorf("status %d, without the warning", status)
+	}
+}
