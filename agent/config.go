@@ -7,6 +7,7 @@ import (
 	"net"
 
 	"paas/agent/upgrade"
+	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
 	"paas/router"
@@ -65,6 +66,8 @@ type Config struct {
 	Upgrader *upgrade.Upgrader
 	// OpenArchive opens the archive of an upgrade, if a server runs on this host.
 	OpenArchive func(sha256 string) (io.ReadCloser, error)
+	// ServerReport describes the server on this host. It is nil if there is none.
+	ServerReport *mesh.ServerReport
 	// Offer lists further TCP ports of this host that containers and builds may reach.
 	Offer []uint16
 	// Carrier is the command that runs carrier.Serve. Links do not work without it.

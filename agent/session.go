@@ -199,7 +199,7 @@ func (a *Agent) hello(ctx context.Context) mesh.Hello {
 	info := a.engineInfo(ctx)
 	n.DockerVersion, n.Arch = info.Version, info.Arch
 	n.MemoryBytes, n.CPUMilli = c.Share.capacity(info.MemoryBytes, info.CPUs)
-	return mesh.Hello{Node: n, Observed: a.board.TakeAll(), Space: a.space.last(), Process: a.life}
+	return mesh.Hello{Node: n, Observed: a.board.TakeAll(), Space: a.space.last(), Process: a.life, Server: c.ServerReport}
 }
 
 // welcome takes what the server said of the cluster.

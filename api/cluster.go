@@ -39,6 +39,8 @@ type ClusterStatus struct {
 	// own host.
 	PlainLoopback bool   `json:"plain_loopback,omitempty"`
 	EdgeCA        string `json:"edge_ca"` // PEM: to trust private host names
+	// DifferingFlags names the flags that should be the same on all servers, but are not.
+	DifferingFlags []string `json:"differing_flags,omitempty"`
 	// LowSpace lists the file systems that are tight or full.
 	LowSpace []NodeSpace `json:"low_space,omitempty"`
 	// Alerts are those that fire, the worst first. Without a cluster-wide role, a developer gets those of their apps.

@@ -20,9 +20,9 @@ import (
 // clusterService implements api.ClusterService.
 type clusterService struct {
 	*control.Plane
-	spaces *fleet.Spaces
-	saver  *saver
-	cfg    Config
+	fleet *fleet.Fleet
+	saver *saver
+	cfg   Config
 }
 
 // Status implements api.ClusterService.
@@ -37,7 +37,7 @@ func (s *clusterService) Status(ctx context.Context) (*api.ClusterStatus, error)
 	if id, ok := s.Store.Leader(); ok {
 		out.Leader = control.NodeName(st, id)
 	}
-	out.Members = s.members(st)
+	out.Members, out.DifferingFlags = s.members(st), s.fleet.DifferingFlags()
 	for n := range st.Nodes() {
 		out.Nodes++
 		if n.State == cluster.NodeUp {
@@ -46,7 +46,7 @@ func (s *clusterService) Status(ctx context.Context) (*api.ClusterStatus, error)
 		if n.Server {
 			out.Servers++
 		}
-		for _, x := range s.spaces.Of(n.ID) {
+		for _, x := range s.fleet.Spaces().Of(n.ID) {
 			if x.Level != cluster.SpaceAmple {
 				out.LowSpace = append(out.LowSpace, api.NodeSpace{Node: n.Name, Space: x})
 			}

@@ -144,7 +144,7 @@ func (s *Server) clusterPart(data *databases.Backups) control.Part {
 		Routes: []control.PeerRoute{control.ServerRoute("GET /trust", s.serveTrust), control.ServerRoute("GET /position", s.ServePosition)},
 		API: func(all *api.Services) {
 			all.Joins = s.joins
-			all.Cluster = &clusterService{Plane: s.Plane, spaces: s.fleet.Spaces(), saver: backups, cfg: s.cfg}
+			all.Cluster = &clusterService{Plane: s.Plane, fleet: s.fleet, saver: backups, cfg: s.cfg}
 		},
 	}
 }

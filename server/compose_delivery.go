@@ -32,7 +32,7 @@ func (s *Server) composeDelivery(
 		API:           http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.front.handler.ServeHTTP(w, r) })})
 	github := githubapp.New(s.Plane)
 	var remotes *sources.Manager
-	parts, commits := s.composeProjects(c, deployer.Deployer, func(ctx context.Context, name cluster.ProjectName, commit string) (pipeline.Source, error) {
+	parts, commits := s.composeProjects(deployer.Deployer, func(ctx context.Context, name cluster.ProjectName, commit string) (pipeline.Source, error) {
 		remote, err := remotes.Open(cluster.Unit{Project: name})
 		if err != nil {
 			return pipeline.Source{}, err

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"strconv"
 
 	"paas/cluster"
 	"paas/server/auth"
@@ -22,14 +21,11 @@ import (
 // composeProjects builds projects with their environments, and the features that they use: jobs, public ports and tasks.
 // commit reads the source of a project.
 func (s *Server) composeProjects(
-	c Config, deployer *deploy.Deployer, commit func(context.Context, cluster.ProjectName, string) (pipeline.Source, error),
+	deployer *deploy.Deployer, commit func(context.Context, cluster.ProjectName, string) (pipeline.Source, error),
 ) ([]control.Part, *gitops.Manager) {
 	scheduled := jobs.New(s.Plane, deployer)
 	public := ports.New(s.Plane, ports.Config{Routers: s.fleet.RouterStatuses, Routes: s.fleet.Assigner().Routes,
-		Own: func() []string {
-			return []string{s.listener.Addr().String(), c.SSH, s.Registry().Address,
-				":" + strconv.Itoa(c.PublicHTTP), ":" + strconv.Itoa(c.PublicHTTPS)}
-		}})
+		Own: func() []string { return append(s.ownListeners(), s.fleet.ServerListeners()...) }})
 	manager := projects.New(s.Plane, projects.Config{Deployer: deployer, Databases: s.data, Jobs: scheduled, SaveLast: s.data.Backups().SaveLast,
 		CheckPort: public.CheckOwn, URL: func(host cluster.Hostname) string { return s.WebPorts().URL(host) }})
 	copies := environments.New(s.Plane, environments.Config{Projects: manager, Databases: s.data, Backups: s.data.Backups()})

@@ -46,6 +46,16 @@ type Hello struct {
 	// has. NewAgentSession sets both; earlier versions send neither.
 	Deltas       bool   `cbor:",omitempty"`
 	RosterDigest []byte `cbor:",omitempty"`
+	// Server is nil if the node is no server, and in earlier versions.
+	Server *ServerReport `cbor:",omitempty"`
+}
+
+// ServerReport has what a leader must know of each server's configuration, so that it does not matter which one leads.
+type ServerReport struct {
+	// Listeners are the addresses on which paas listens, as HOST:PORT.
+	Listeners []string
+	// Flags has the values of the flags that should be the same on all servers, by name.
+	Flags map[string]string
 }
 
 // Heartbeat is what an agent says of its host once per HeartbeatInterval.

@@ -154,6 +154,10 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 			"the CLI is %s, the server is %s", in.Version, s.Version))
 	}
 	out = append(out, judgeToolchain("the server", s.GoVersion)...)
+	for _, flag := range s.DifferingFlags {
+		out = append(out, display.Warning("flags", "give all servers the same value; see: paas help settings",
+			"the servers differ in %s, so builds or upgrades depend on which one leads", flag))
+	}
 	if s.NodesUp < s.Nodes {
 		out = append(out, display.Warning("nodes", "list nodes: paas nodes", "%s %s down",
 			format.Count(s.Nodes-s.NodesUp, "node"), display.IsAre(s.Nodes-s.NodesUp)))

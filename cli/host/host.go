@@ -48,7 +48,7 @@ func newHost(s server.Config, router *agent.RouterConfig, apps placing, offered 
 		Version: s.Version, Address: srv.Address(), Apps: apps == withApps, Builds: true, Share: share,
 		Servers: []string{dialable(srv.Addr())}, Router: router, Offer: offered, Carrier: carrierCommand(),
 		Registry: srv.Registry, CallAddress: callAddress(s), OnPeerAddress: srv.Meet, Removed: srv.Dismiss, OnDiskUsage: srv.Measured,
-		SendLogs: srv.AddLogs, Upgrader: upgrader, OpenArchive: srv.OpenArchive, Logger: s.Logger})
+		SendLogs: srv.AddLogs, Upgrader: upgrader, OpenArchive: srv.OpenArchive, ServerReport: srv.Report(offered), Logger: s.Logger})
 	if err != nil {
 		return nil, errors.Join(claimed(s.Dir, err), srv.Close())
 	}

@@ -33,6 +33,7 @@ func New(p *control.Plane, c Config) *Fleet {
 		awaited: map[cluster.NodeID]bool{},
 		alive:   map[cluster.NodeID]time.Time{},
 		routers: map[cluster.NodeID]cluster.RouterStatus{},
+		servers: map[cluster.NodeID]*mesh.ServerReport{},
 		fetched: map[cluster.AllocationID]time.Time{},
 	}
 }

@@ -40,6 +40,7 @@ type Fleet struct {
 	alive   map[cluster.NodeID]time.Time            // last heartbeat; guarded by mu
 	routers map[cluster.NodeID]cluster.RouterStatus // guarded by mu
 	fetched map[cluster.AllocationID]time.Time      // last progress of an image pull; guarded by mu
+	servers map[cluster.NodeID]*mesh.ServerReport   // guarded by mu
 	// fetchedCopy is the result of pullProgress, or nil if fetched has changed since; guarded by mu.
 	fetchedCopy map[cluster.AllocationID]time.Time
 	// awaited are the nodes that fell silent together, and have not reported since; guarded by mu.
@@ -58,6 +59,7 @@ func (f *Fleet) NodeJoined(ctx context.Context, h mesh.Hello) (mesh.Welcome, err
 		return mesh.Welcome{}, err
 	}
 	f.volumes.record(n.ID, nil)
+	f.recordServer(h)
 	now := time.Now().UTC()
 	by := command.By{Actor: "agent " + n.Name, At: now}
 	known, err := f.Store.State().Node(n.ID)

@@ -29,7 +29,7 @@ type Config struct {
 	Routers func() map[cluster.NodeID]cluster.RouterStatus
 	// Routes returns the table that routers get for a state.
 	Routes func(*cluster.State) *routeset.Set
-	// Own returns the addresses on which this server listens, as HOST:PORT. Their ports cannot be opened.
+	// Own returns the addresses on which the servers listen, as HOST:PORT. Their ports cannot be opened.
 	Own func() []string
 }
 
@@ -82,7 +82,7 @@ func (m *Manager) describe(st *cluster.State, app *cluster.App, p cluster.Public
 	return info
 }
 
-// CheckOwn returns an error if this server listens on the public port of p. The state does not have these ports, so
+// CheckOwn returns an error if a server listens on the public port of p. The state does not have these ports, so
 // command.SetPorts cannot refuse them.
 func (m *Manager) CheckOwn(p cluster.PublicPort) error {
 	for _, address := range m.config.Own() {
