@@ -134,10 +134,21 @@ func CanaryRequest(asked string, written *cluster.Canary) (*cluster.Canary, erro
 	return &c, nil
 }
 
+// maxTemplates limits the variables with references in one change. All are encrypted before their expansion is measured.
+const maxTemplates = 5000
+
 // CheckChange is CheckConfig for a request that must change something.
 func CheckChange(in api.ChangeConfig) error {
 	if len(in.Set)+len(in.Unset) == 0 {
 		return cluster.Invalid("config", "no environment variables to change").WithHint("try: paas config set KEY=VALUE")
+	}
+	templateBytes := 0
+	for _, key := range in.Templates { // a key may be listed many times
+		templateBytes += len(in.Set[key])
+	}
+	if len(in.Templates) > maxTemplates || templateBytes > cluster.MaxExpansionBytes {
+		return cluster.Invalid("config_reference", "too many variables have references").
+			Because("one change can have %d, with %d MiB of text", maxTemplates, cluster.MaxExpansionBytes>>20)
 	}
 	err := CheckConfig(in)
 	for _, key := range in.Unset {
