@@ -152,7 +152,7 @@ func (s *State) ProtectorOf(name AppName) *Project {
 		return p
 	}
 	for p := range s.Projects() {
-		if p.Protected && slices.Contains(p.Former, name) && s.hasLeftovers(name) {
+		if p.Protected && slices.Contains(p.Former, name) && s.HasLeftovers(name) {
 			return p
 		}
 	}
@@ -171,8 +171,8 @@ func (s *State) inUseFor(a *App) *App {
 	return a
 }
 
-// hasLeftovers reports whether a destroyed app has left a volume or a backup under a name.
-func (s *State) hasLeftovers(name AppName) bool {
+// HasLeftovers reports whether a destroyed app has left a volume or a backup under a name.
+func (s *State) HasLeftovers(name AppName) bool {
 	app := s.LookupApp(name)
 	if app == nil {
 		return s.HasData(name)

@@ -66,6 +66,20 @@ func TestWhatCommandsHaveSetSurvivesInAProjectAndItsClone(t *testing.T) {
 	})
 }
 
+func TestASettingMovesFromTheFileToACommand(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, ctx := newHost(t), t.Context()
+		h.apply(`services: {web: {image: app, ports: ["80"], environment: {KEY: same}, x-paas: {traffic: {allow: [192.0.2.0/24]}}}}`)
+		h.must(errorOf(h.client.ChangeTraffic(ctx, "shop-web", api.ChangeTraffic{Allow: &[]string{"192.0.2.0/24"}})))
+		if h.must(errorOf(h.client.ChangeConfig(ctx, "shop-web", assignments("KEY=same")))); h.latestOf("shop-web") != 1 {
+			t.Error("the same value has made a release")
+		}
+		h.apply(`services: {web: {image: app, ports: ["80"]}}`)
+		h.wantConfig("shop-web", "KEY=same")
+		h.wantAllowlist("shop-web", "192.0.2.0/24")
+	})
+}
+
 func TestAnAgentOpensNothingAndKeepsVariables(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h, ctx := newHostWithTags(t), t.Context()
@@ -117,6 +131,7 @@ func TestAPromotionRepeatsAFailedMigrationAndKeepsANewerImage(t *testing.T) {
 services:
   migrate: {image: "app:%s", command: exit %s}
   web: {image: "app:%[2]s", ports: ["80"], depends_on: {migrate: {condition: service_completed_successfully}}}
+  indexer: {image: "search:%[4]s"}
   search: {image: "search:%[4]s", volumes: ["index:/index"]}`, name, code, exit, search)
 		}
 		h.apply(file("shop", "1", "0", "1.0.1"))
@@ -126,7 +141,7 @@ services:
 		in := api.PromoteProject{From: "shop-staging", To: "shop"}
 		for range 2 {
 			plan, err := h.client.PlanPromotion(t.Context(), in)
-			if h.must(err); plan.Releases()["search"] != 0 {
+			if h.must(err); plan.Releases()["search"]+plan.Releases()["indexer"] != 0 {
 				t.Error("the promotion downgrades search")
 			}
 			chosen := api.PromoteProject{From: in.From, To: in.To, Releases: plan.Releases()}
@@ -156,13 +171,15 @@ func TestACommitWaitsForEachRiskyEffect(t *testing.T) {
 	f.change(f.client.Rollback(t.Context(), "shop-web", api.Rollback{}))
 	f.must(f.share("shop", "GREETING=hi"))
 	f.approve(f.awaitCommit(bad.Commit, cluster.CommitHeld), "the code of v2, which was rolled back")
+	f.change(f.client.Rollback(t.Context(), "shop-web", api.Rollback{To: 1}))
+	f.approve(f.push(forgetest.Files{"web/notes": "only the build shows that the image is the same"}, cluster.CommitHeld), "rolled back")
 
 	file := committedFile + committedDatabase +
 		`  vault: {image: "vault:old", ports: ["8080"], depends_on: [db], x-paas: {traffic: {allow: [192.0.2.0/24]}}}`
 	f.push(forgetest.Files{"compose.yaml": file}, cluster.CommitDeployed)
 	for _, c := range [][3]string{
 		{"192.0.2.0/24", "192.0.0.0/16", "widens the allowlist"}, {`"8080"`, `"8080", "8081"`, "makes port 8081"},
-		{"depends_on: [db], ", "", "takes database shop-db"}, {"vault:old", "vault:new", "moves /old of shop-vault"},
+		{"depends_on: [db], ", "", "takes database shop-db"},
 	} {
 		file = strings.Replace(file, c[0], c[1], 1)
 		before := f.latestOf("shop-vault")
@@ -172,6 +189,11 @@ func TestACommitWaitsForEachRiskyEffect(t *testing.T) {
 		}
 		f.approve(held, c[2])
 	}
+	file = strings.Replace(file, `"vault:old"`, `"vault:new"`, 1)
+	if last := f.push(forgetest.Files{"compose.yaml": file}, cluster.CommitFailed); !strings.Contains(last.Reason, "from /old to /new") {
+		t.Error(last.Reason)
+	}
+	f.push(forgetest.Files{"compose.yaml": strings.Replace(file, `"vault:new"`, `"vault:new", volumes: ["fresh:/new"]`, 1)}, cluster.CommitDeployed)
 }
 
 func TestACommitThatOpensAnAppWaitsForAUser(t *testing.T) {
@@ -208,6 +230,8 @@ func TestProtectionCoversDataAndLeftovers(t *testing.T) {
 		owner, dev := h.client, h.invite(api.CreateUser{Name: "dev", Role: cluster.RoleDeveloper})
 		h.client = dev
 		h.apply(strings.Replace(file, "app:1", "app:2", 1))
+		h.must(h.share("shop", "QUEUE_HOST=db"))
+		h.wantError(h.share("shop", "QUEUE_HOST=elsewhere"), cluster.KindForbidden, "protected")
 		h.configure("shop-web", "A=1")
 		h.must(errorOf(dev.BackUp(ctx, "shop-web", "data", api.BackUp{Action: api.BackUpNow}, nil)))
 		h.must(errorOf(dev.BackUp(ctx, "shop-web", "data", api.BackUp{Action: api.BackUpOn}, nil)))

@@ -34,8 +34,8 @@ func TestRuleChangesWarnOfOverwrites(t *testing.T) {
 		for _, step := range []struct {
 			allow, says string
 		}{
-			{"10.9.9.9/32", "rules of paas.toml: only from 10.9.9.9/32; no longer: 20/s for each address"}, {"10.9.9.9/32", ""},
-			{"", "v3 has no traffic rules in paas.toml: 20/s for each address; no longer: only from 10.9.9.9/32"},
+			{"10.9.9.9/32", "rules of paas.toml: only from 10.9.9.9/32"}, {"10.9.9.9/32", ""},
+			{"", "v3 has no traffic rules in paas.toml; no longer: only from 10.9.9.9/32"},
 		} {
 			files := procfile("web: ok\n")
 			if step.allow != "" {
@@ -47,9 +47,13 @@ func TestRuleChangesWarnOfOverwrites(t *testing.T) {
 			}
 			sticky := step.says == ""
 			if notes := change(api.ChangeTraffic{Sticky: &sticky}); strings.Contains(notes,
-				"the next deployment will replace this") != sticky {
+				"the next deployment will replace this") {
 				t.Errorf("a command after a push with %q: %q", step.allow, notes)
 			}
+		}
+		h.mustDeploy("blog", map[string]string{"Procfile": "web: ok\n", "allow": "10.9.9.9/32"})
+		if notes := change(api.ChangeTraffic{Allow: &[]string{}}); !strings.Contains(notes, "the next deployment will replace this") {
+			t.Errorf("removing the file's allowlist: %q", notes)
 		}
 	})
 }

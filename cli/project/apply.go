@@ -59,8 +59,7 @@ func apply(ctx context.Context, in *command.Invocation) error {
 		return cluster.Conflict("plan_stale", "nothing was applied").Because("the plan is now %s, not %.20q", plan.ID, id).
 			WithHint("review the new plan: paas plan")
 	}
-	// A plan does not know the effects of an image that is yet to be built, so --confirm also counts without moves.
-	if file.Project.MoveData = len(plan.Moves) > 0 || in.String("confirm") == string(plan.Project); file.Project.MoveData {
+	if file.Project.MoveData = len(plan.Moves) > 0; file.Project.MoveData {
 		err = in.ConfirmName(ctx, string(plan.Project), api.ToConfirm(plan.Effects, plan.Moves))
 	} else if plan.Changed() && !in.IsSet("plan") {
 		err = in.Confirm(ctx, "Apply this plan?")

@@ -55,7 +55,9 @@ func (c appChange) compareExternal(was, now Uses) {
 	}
 	for _, at := range slices.Sorted(maps.Keys(now)) {
 		usesIt := func(app *cluster.App) bool { return c.databasesOf(sideOf(c.New, app.Name)).has(now[at]) }
-		if now[at].External && !was.has(now[at]) && slices.ContainsFunc(c.New.MembersInOrder(own.Parent), usesIt) {
+		_, shared := own.Config[at] // a user has named it for all services, also for a new one
+		if now[at].External && !was.has(now[at]) && (!shared || c.was.app.Current != 0) &&
+			slices.ContainsFunc(c.New.MembersInOrder(own.Parent), usesIt) {
 			c.record(Effect{Kind: Crosses, App: c.name, Subject: at, Before: "its own environment", After: "a database of " + string(own.Parent)},
 				"points %s of %s to a database that %s uses", at, c.name, own.Parent)
 		}

@@ -49,8 +49,9 @@ func (c appChange) downgrades() bool {
 		return slices.Compare(to.Numbers[:n], from.Numbers[:n]) < 0
 	}
 	for r := range c.Old.Releases(c.name) { // the tags give no order, so the image that ran first is the older one
-		if r.State == cluster.ReleaseSucceeded && (r.Image.Digest == now.Image.Digest || r.Image.Digest == was.Image.Digest) {
-			return r.Image.Digest == now.Image.Digest
+		returns := r.Image.Digest == now.Image.Digest || tag != oldTag && r.Prebuilt == now.Prebuilt // a plan has no digest
+		if r.State == cluster.ReleaseSucceeded && (returns || r.Image.Digest == was.Image.Digest) {
+			return returns
 		}
 	}
 	return false

@@ -26,8 +26,8 @@ type Uses map[string]Data
 
 func (u Uses) has(data Data) bool { return slices.Contains(slices.Collect(maps.Values(u)), data) }
 
-// Databases returns an entry for each variable and file of a release. It needs the key of the secrets, which the state
-// lacks, and must depend on nothing else.
+// Databases returns an entry for each variable and file of a release, with the shared variables that the app is yet to
+// get. It needs the key of the secrets, which the state lacks, and must depend on nothing else.
 type Databases func(*cluster.State, *cluster.App, *cluster.Release) (Uses, error)
 
 func (f *finder) databasesOf(s side) Uses {
@@ -55,35 +55,35 @@ func (c appChange) compareData() {
 			}
 		}
 	}
-	lost := c.lostLinks()
-	if !c.released() && len(lost) == 0 {
+	lost, sameValues := c.lostLinks(), !c.released() && c.was.revision() == c.now.revision()
+	if sameValues && len(lost) == 0 {
 		return
 	}
 	was, now := c.databasesOf(c.was), c.databasesOf(c.now)
-	if !c.released() { // the values are the same, but some of them lead nowhere
+	if sameValues { // some of them lead nowhere
 		maps.DeleteFunc(now, func(_ string, data Data) bool {
 			return data.Name == "" || data.Address != "" && !was.has(data) ||
 				slices.ContainsFunc(lost, func(l cluster.Link) bool { return data.Name == "database "+string(l.To) })
 		})
 	}
-	c.compareDatabases(Effect{App: c.name}, was, now)
+	if c.compareDatabases(was, now); c.was.app.Current == 0 { // a user has set these variables before the first release
+		was = c.databasesOf(side{state: c.Old, app: c.was.app, release: &cluster.Release{Config: c.was.app.Config}})
+	}
 	c.compareExternal(was, now)
 }
 
-// compareDatabases records the moves and losses of the app or project that owner names.
-func (f *finder) compareDatabases(owner Effect, was, now Uses) {
-	moved := f.recordMoves(owner, was, now)
+func (c appChange) compareDatabases(was, now Uses) {
+	moved := c.recordMoves(was, now)
 	for _, at := range slices.Sorted(maps.Keys(was)) {
 		if data := was[at]; data.Name != "" && !now.has(data) && !moved.has(data) {
-			owner.Kind, owner.Subject = DetachesData, data.Name
-			f.record(owner, "takes %s from %s%s", data.Name, owner.App, owner.Project)
+			c.add(DetachesData, data.Name, "takes %s from %s", data.Name, c.name)
 		}
 	}
 }
 
 // recordMoves records the places at which the data changes, and returns their entries of was. Data that is dropped while new
 // data appears at another place is a move too.
-func (f *finder) recordMoves(owner Effect, was, now Uses) (moved Uses) {
+func (c appChange) recordMoves(was, now Uses) (moved Uses) {
 	added, moved := "", Uses{}
 	for _, at := range slices.Sorted(maps.Keys(now)) {
 		if data := now[at]; added == "" && was[at].Name == "" && data.Name != "" && !was.has(data) {
@@ -102,14 +102,10 @@ func (f *finder) recordMoves(owner Effect, was, now Uses) (moved Uses) {
 			to.Name = "another database"
 		}
 		moved[at] = from
-		f.recordMove(owner, at, from.Name, to.Name)
+		c.record(Effect{Kind: MovesData, App: c.name, Subject: at, Before: from.Name, After: to.Name},
+			"moves %s of %s from %s to %s", at, c.name, from.Name, to.Name)
 	}
 	return moved
-}
-
-func (f *finder) recordMove(e Effect, at, from, to string) {
-	e.Kind, e.Subject, e.Before, e.After = MovesData, at, from, to
-	f.record(e, "moves %s of %s%s from %s to %s", at, e.App, e.Project, from, to)
 }
 
 // mounts returns the app's volumes by path, and those among them that a replica has used.
@@ -136,18 +132,22 @@ func (s side) mounts() (all, written Uses) {
 
 func (c appChange) compareMounts() {
 	was, written := c.was.mounts()
-	now, _ := c.now.mounts()
-	moved := c.recordMoves(Effect{App: c.name}, written, now)
+	now, used := c.now.mounts()
+	moved := c.recordMoves(written, now)
 	// An image that declares another VOLUME keeps its data there, although the old volume is still mounted.
 	declared, declares := c.was.imageVolumes(), c.now.imageVolumes()
-	added := slices.IndexFunc(declares, func(at string) bool { return now[at].Name != "" && !was.has(now[at]) })
+	stated := cmp.Or(c.now.release.Declaration, &cluster.Declaration{}).Mounts
+	added := slices.IndexFunc(declares, func(at string) bool {
+		return now[at] != used[at] && !was.has(now[at]) && !slices.Contains(stated, at)
+	})
 	for _, at := range slices.Sorted(maps.Keys(was)) {
 		switch {
 		case moved[at].Name != "":
 		case now[at] != was[at]:
 			c.add(DetachesData, at, "takes %s at %s from %s", was[at].Name, at, c.name)
 		case added >= 0 && written[at].Name != "" && slices.Contains(declared, at) && !slices.Contains(declares, at):
-			c.recordMove(Effect{App: c.name}, at, was[at].Name, now[declares[added]].Name+" at "+declares[added])
+			c.add(AbandonsData, declares[added], "would start %s without the data of %s, because the image's VOLUME has moved from %s to %s",
+				c.name, was[at].Name, at, declares[added])
 		}
 	}
 }

@@ -15,6 +15,7 @@ const (
 	Opens          Kind = "opens"           // more clients can reach it
 	MovesData      Kind = "moves-data"      // it uses another database or volume
 	DetachesData   Kind = "detaches-data"   // it no longer uses a database or volume, which is kept
+	AbandonsData   Kind = "abandons-data"   // its new image keeps its data at another path, where it gets an empty volume
 	RewritesData   Kind = "rewrites-data"   // its database or volume has other contents
 	ReusesData     Kind = "reuses-data"     // it has the volume of a destroyed app
 	EndangersData  Kind = "endangers-data"  // its data has lost its scheduled backups or a generated secret
@@ -32,7 +33,7 @@ const (
 // An Effect is one risky result of a change. It contains no secrets.
 type Effect struct {
 	Kind Kind `json:"kind"`
-	// App is "" if the effect concerns the variables or secrets of Project.
+	// App is "" if the effect concerns the secrets of Project.
 	App     cluster.AppName     `json:"app,omitempty"`
 	Project cluster.ProjectName `json:"project,omitempty"`
 	// Subject is the setting that changes, such as a variable or the path of a mount.

@@ -17,7 +17,7 @@ func Of(d cluster.Diff, databases Databases) (List, error) {
 		return nil, nil
 	}
 	f := &finder{Diff: d, databases: databases}
-	for _, name := range slices.Sorted(maps.Keys(d.ChangedApps())) {
+	for _, name := range Apps(d) {
 		c := appChange{f, name, sideOf(d.Old, name), sideOf(d.New, name)}
 		switch {
 		case c.was.temporary() || c.now.temporary():
@@ -35,9 +35,22 @@ func Of(d cluster.Diff, databases Databases) (List, error) {
 	}
 	f.compareVolumes()
 	f.compareBackups()
-	f.compareProjects()
+	f.compareSecrets()
 	slices.SortStableFunc(f.found, func(a, b Effect) int { return cmp.Compare(a.App, b.App) })
 	return f.found, f.err
+}
+
+// Apps returns the apps on which a change can have effects, sorted. They include those that will get other shared variables.
+func Apps(d cluster.Diff) []cluster.AppName {
+	names := d.ChangedApps()
+	for old, now := range d.Projects() {
+		if old != nil && now != nil && old.Revision != now.Revision {
+			for _, app := range d.New.Members(now.Name) {
+				names[app.Name] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(names))
 }
 
 // renames reports whether an app has another name. That rewrites all that refers to the app, and changes nothing else.
@@ -84,6 +97,9 @@ func sideOf(s *cluster.State, name cluster.AppName) side {
 }
 
 func (s side) temporary() bool { return s.exists && s.state.Temporary(s.app) }
+
+// revision returns that of the project's shared variables, or 0.
+func (s side) revision() uint64 { return cmp.Or(s.state.ProjectOf(s.app), &cluster.Project{}).Revision }
 
 // appChange compares one app.
 type appChange struct {

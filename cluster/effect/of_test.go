@@ -122,8 +122,8 @@ func TestOnlyAReplacementOfDataIsAMove(t *testing.T) {
 		{Uses{"HOST": x}, Uses{"HOST": {}}, "[moves HOST of blog from x to another database]"},
 		{Uses{"URL": outside}, Uses{"URL": x}, "[moves URL of blog from an unmanaged database to x]"},
 	} {
-		var f finder
-		if f.recordMoves(Effect{App: "blog"}, c.before, c.after); fmt.Sprint(f.found.Texts()) != c.want {
+		f := appChange{finder: &finder{}, name: "blog"}
+		if f.recordMoves(c.before, c.after); fmt.Sprint(f.found.Texts()) != c.want {
 			t.Errorf("%v to %v: got %s, want %s", c.before, c.after, f.found.Texts(), c.want)
 		}
 	}

@@ -54,8 +54,8 @@ func (f *finder) compareBackups() {
 	}
 }
 
-// compareProjects covers the shared variables and the generated secrets, which reach the services only later.
-func (f *finder) compareProjects() {
+// compareSecrets finds the generated secrets that are replaced. Data may have been encrypted with them.
+func (f *finder) compareSecrets() {
 	for old, now := range f.Projects() {
 		if old == nil || now == nil || old.ID != now.ID || now.Review != nil {
 			continue
@@ -65,12 +65,5 @@ func (f *finder) compareProjects() {
 				f.record(Effect{Kind: EndangersData, Project: now.Name, Subject: name}, "replaces the generated secret %s", name)
 			}
 		}
-		if old.Revision != now.Revision {
-			f.compareDatabases(Effect{Project: now.Name}, f.sharedDatabases(f.Old, old), f.sharedDatabases(f.New, now))
-		}
 	}
-}
-
-func (f *finder) sharedDatabases(s *cluster.State, p *cluster.Project) Uses {
-	return f.databasesOf(side{state: s, app: &cluster.App{FixedKey: p.Name.Key()}, release: &cluster.Release{Config: p.Config}})
 }

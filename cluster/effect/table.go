@@ -32,6 +32,7 @@ var table = map[Kind]Rule{
 	Opens:          {Allow, Ask, Refuse, Allow},
 	MovesData:      {Ask, Ask, Refuse, Operator},
 	DetachesData:   {Allow, Ask, Refuse, Operator},
+	AbandonsData:   {Refuse, Refuse, Refuse, Refuse},
 	RewritesData:   {Ask, Ask, Refuse, Operator},
 	ReusesData:     {Allow, Ask, Allow, Operator},
 	EndangersData:  {Allow, Ask, Refuse, Operator},

@@ -133,7 +133,7 @@ type Decider struct{ *control.Plane }
 func (s Decider) DecideConfig(ctx context.Context, in api.ChangeConfig) deploy.Decision {
 	return func(st *cluster.State, app *cluster.App) (command.Command, error) {
 		cmd, err := s.changes(s.By(ctx), st, app, in)
-		if err = cmp.Or(releaseplan.CheckChange(in), err); err != nil || len(cmd.Set)+len(cmd.Unset) == 0 {
+		if err = cmp.Or(releaseplan.CheckChange(in), err); err != nil || len(cmd.Set)+len(cmd.Unset)+len(cmd.Claim) == 0 {
 			return nil, err
 		}
 		return *cmd, nil
@@ -164,6 +164,12 @@ func (s Decider) changes(by command.By, st *cluster.State, app *cluster.App, in 
 	}
 	releaseplan.MarkOverrides(st, app, set)
 	cmd := &command.ChangeConfig{By: by, App: app.Name}
+	for _, key := range st.FileKeys(app) { // a value moves out of the file by being set again
+		_, named := in.Set[key]
+		if named && set[key].Box == nil && !app.Config[key].Overrides && st.Settings().FeatureLevel >= cluster.LevelOrigins {
+			cmd.Claim = append(cmd.Claim, key)
+		}
+	}
 	if cmd.Set, cmd.Unset, err = s.FallBackToShared(st, app, set, in.Unset); err != nil {
 		return nil, err
 	}

@@ -79,7 +79,12 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 			return nil, err
 		}
 	}
-	if _, err := s.Store.Propose(ctx, command.SetTraffic{By: s.By(ctx), App: name, Rules: &info.TrafficRules, Expected: &was}); err != nil {
+	set := command.SetTraffic{By: s.By(ctx), App: name, Rules: &info.TrafficRules, Expected: &was}
+	if st.Settings().FeatureLevel >= cluster.LevelOrigins {
+		set.Claim = &cluster.TrafficRules{}
+		_ = api.ChangeTraffic{Allow: in.Allow, Deny: in.Deny, SignIn: in.SignIn}.ApplyTo(set.Claim) // in is valid
+	}
+	if _, err := s.Store.Propose(ctx, set); err != nil {
 		return nil, err
 	}
 	info.Notes = notesOn(ctx, st, app, info, was)

@@ -71,9 +71,11 @@ func protectedApps(st *cluster.State) (all map[cluster.AppName]bool) {
 		if !p.Protected {
 			continue
 		}
-		all = cluster.CloneConfig(all)
+		if all == nil {
+			all = map[cluster.AppName]bool{}
+		}
 		for _, name := range p.Former {
-			if st.ProtectorOf(name) != nil {
+			if st.HasLeftovers(name) {
 				all[name] = true
 			}
 		}

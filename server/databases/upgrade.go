@@ -136,7 +136,8 @@ func (s *Manager) successorOf(ctx context.Context, app *cluster.App, recipe *ser
 		return wish, cluster.Conflict("service", refusal).Because("a password rotation of %s is unfinished", app.Name).
 			WithHint("finish it first: paas databases rotate " + string(app.Name))
 	}
-	return wish, app.NoUpgrade(refusal)
+	// A protected project must refuse before the new database exists, because that gets the login of the old one.
+	return wish, cmp.Or(s.Authorize(command.BeginUpgrade{By: s.By(ctx), App: app.Name}), app.NoUpgrade(refusal))
 }
 
 func (s *Manager) beginUpgrade(

@@ -1,6 +1,7 @@
 package datarefs
 
 import (
+	"maps"
 	"strings"
 
 	"paas/cluster"
@@ -42,6 +43,9 @@ func Databases(p *control.Plane) effect.Databases {
 		if err != nil {
 			return nil, err
 		}
+		if release, err = r.withShared(release); err != nil {
+			return nil, err
+		}
 		found, err := r.databases(release)
 		all := effect.Uses{}
 		for at, name := range found {
@@ -53,6 +57,22 @@ func Databases(p *control.Plane) effect.Databases {
 		}
 		return all, err
 	}
+}
+
+// withShared returns a release as it will be once the app has got the project's current variables.
+func (r *Resolver) withShared(release *cluster.Release) (*cluster.Release, error) {
+	project := r.st.ProjectOf(r.app)
+	if project == nil || !project.Due(r.app) || r.app.Current == 0 {
+		return release, nil
+	}
+	keys, unset := project.SharedChanges(release.Config)
+	set, err := r.plane.Reseal(project.Name.Key(), r.app.Key(), project.Config, keys)
+	next := &cluster.Release{Config: cluster.CloneConfig(release.Config), Files: release.Files}
+	maps.Copy(next.Config, set)
+	for _, key := range unset {
+		delete(next.Config, key)
+	}
+	return next, err
 }
 
 // isExternal reports whether HOST:PORT/PATH names a database outside the app's container and project.

@@ -151,7 +151,8 @@ func (s *Session) commit(ctx context.Context, a *releaseplan.Artifact, o release
 	defer cancel()
 	plan, err := s.Plan(ctx, a, o)
 	if err == nil { // the store would refuse the release only after the commands that precede it
-		err = effect.ConfirmWith(s.d.By(ctx).Terms.Check(plan.Effects), s.confirmation())
+		// Without a Compose file, only the default variables of the source have side effects that need a confirmation.
+		err = effect.ConfirmWith(s.d.By(ctx).Terms.Check(plan.Effects), "paas config set KEY=VALUE -a "+string(s.App.Name))
 	}
 	if err == nil && len(plan.Before) > 0 {
 		for _, c := range plan.Before {
@@ -171,14 +172,6 @@ func (s *Session) commit(ctx context.Context, a *releaseplan.Artifact, o release
 	s.Result.Release, s.Result.Deployment = out.Release, out.Deployment
 	s.d.Log.Info("release created", "app", string(s.App.Name), "release", out.Release.String(), "deployment", string(out.Deployment))
 	return plan, nil
-}
-
-// confirmation returns the command that accepts the side effects of a release.
-func (s *Session) confirmation() string {
-	if s.App.Project != nil && !s.App.Project.Adopted {
-		return "paas apply --confirm " + string(s.App.Project.Name)
-	}
-	return "paas deploy -a " + string(s.App.Name)
 }
 
 // Finish reports the result of a deployment, and returns it with an error that users understand.

@@ -40,7 +40,7 @@ func (m *Manager) describe(ctx context.Context, st *cluster.State, source cluste
 		return nil, cluster.Conflict("project", "project %s has nothing to clone", source.Name).Because("it has no apps")
 	}
 	exported, err := m.config.Projects.ExportProject(ctx, source.Name, nil)
-	if err != nil {
+	if err = cmp.Or(err, c.completeLinks()); err != nil {
 		return nil, err
 	}
 	c.project = exported.Project
@@ -66,6 +66,30 @@ func (m *Manager) describe(ctx context.Context, st *cluster.State, source cluste
 		}
 	}
 	return c, nil
+}
+
+// completeLinks gives the links of the source the variables that a rollback has brought back.
+func (c *clone) completeLinks() error {
+	for service, found := range c.members {
+		refs, err := datarefs.NewResolver(c.Plane, c.st, found)
+		if err != nil {
+			return err
+		}
+		actual, err := refs.Links()
+		if err != nil {
+			return err
+		}
+		app := *found
+		app.Links = slices.Clone(app.Links)
+		for i, l := range actual {
+			taken := slices.ContainsFunc(found.Links, func(other cluster.Link) bool { return other.Variable == l.Variable })
+			if app.Links[i].Variable == "" && !taken {
+				app.Links[i].Variable = l.Variable
+			}
+		}
+		c.members[service] = &app
+	}
+	return nil
 }
 
 func cloneName(source cluster.Project, in api.CloneProject) cluster.ProjectName {

@@ -56,6 +56,7 @@ func (m *Manager) PlanPromotion(ctx context.Context, in api.PromoteProject) (*ap
 		}
 		plan.Services = append(plan.Services, s)
 	}
+	skipDowngrades(st, plan)
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
 		plan.Services = append(plan.Services, api.ServicePromotion{Service: name, From: sources[name].Name, Skipped: string(in.To) + " has no such service"})
 	}
@@ -68,21 +69,33 @@ func (m *Manager) PlanPromotion(ctx context.Context, in api.PromoteProject) (*ap
 	return plan, nil
 }
 
-// preview completes the promotion of a service that follows those of plan. It skips one whose image is newer in the target,
-// because the environment has only missed an update.
+// preview completes the promotion of a service that follows those of plan.
 func (m *Manager) preview(ctx context.Context, in api.PromoteProject, plan *api.PromotionPlan, s *api.ServicePromotion) error {
 	p, err := m.services.Previews.Preview(ctx, s.To, api.PreviewRequest{Promote: &api.Promote{From: s.From, Release: s.Release, Anyway: in.Anyway}})
 	if err != nil {
 		return err
 	}
-	if older := p.Effects.OfKind(effect.Downgrades); older != nil {
-		s.Release, s.Skipped = 0, fmt.Sprintf("%s; to do that: paas promote %s %s", older, s.From, s.To)
-		return nil
-	}
 	earlier := plan.Releases()
 	p.Effects = p.Effects.Where(func(e effect.Effect) bool { return e.Kind != effect.SkipsMigration || earlier[e.Subject] == 0 })
 	s.Preview = p
-	return effect.ConfirmWith(m.By(ctx).Terms.Check(p.Effects), fmt.Sprintf("paas apply -p %s --confirm %[1]s", in.To))
+	return effect.ConfirmWith(m.By(ctx).Terms.Check(p.Effects), "paas config set KEY=VALUE -a "+string(s.To))
+}
+
+// skipDowngrades leaves out the images that are newer in the target, because the source has only missed an update. Services
+// that share such an image keep it together.
+func skipDowngrades(st *cluster.State, plan *api.PromotionPlan) {
+	older, images := map[string]effect.List{}, map[int]string{}
+	for i, s := range plan.Services {
+		if r, err := st.Release(s.From, s.Release); err == nil && s.Preview.Release != 0 {
+			images[i] = r.Prebuilt
+			older[r.Prebuilt] = append(older[r.Prebuilt], s.Preview.Effects.OfKind(effect.Downgrades)...)
+		}
+	}
+	for i, image := range images {
+		if s := &plan.Services[i]; older[image] != nil {
+			s.Release, s.Preview, s.Skipped = 0, nil, fmt.Sprintf("%s; to do that: paas promote %s %s", older[image][:1], s.From, s.To)
+		}
+	}
 }
 
 // promotionOf decides whether a service gets a release. from may be nil.

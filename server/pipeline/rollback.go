@@ -108,6 +108,7 @@ func (s *service) fixOf(st *cluster.State, app *cluster.App, in api.Rollback) (*
 	}
 	var err error
 	fix.Set, err = s.Seal(app.Key(), config.Set)
+	releaseplan.MarkOverrides(st, app, fix.Set)
 	return fix, cmp.Or(releaseplan.CheckConfig(*config), err)
 }
 

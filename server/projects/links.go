@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"paas/api"
 	"paas/cluster"
@@ -67,7 +66,7 @@ func (p *pass) linkURL(s *service, l link) (datarefs.Value, error) {
 
 // followers returns the new values of the variables that were set by command, and refer to a database that the file
 // replaces with another. inFile has the variables that the file sets or removes.
-func (p *pass) followers(s *service, refs *datarefs.Resolver, have datarefs.Values, inFile []string) datarefs.Values {
+func (p *pass) followers(s *service, refs *datarefs.Resolver, have datarefs.Values, inFile []string) (datarefs.Values, error) {
 	app, all := p.app(s), datarefs.Values{}
 	links, _ := p.links(s) // wantedConfig has reported its error
 	for _, l := range links {
@@ -80,16 +79,14 @@ func (p *pass) followers(s *service, refs *datarefs.Resolver, have datarefs.Valu
 			switch {
 			case slices.Contains(inFile, key), app.Config[key].Shared != 0:
 			case additional, slices.Contains(old.Variables(), key): // an apply creates no additional database
+				return nil, cluster.Conflict("link", "%s cannot move to %s", l.variable, l.to.Name).Because("%s would stay with %s", key, old.To).
+					WithHint(fmt.Sprintf("once that database exists, move all variables first: paas link %s %s --replace", app.Name, l.to.Name))
 			default:
 				all[key] = value
 			}
 		}
-		if names := strings.Join(old.Databases, ","); names != "" {
-			p.note(s, "x-paas.links", fmt.Sprintf("move them afterwards: paas link %s %s --databases %s --replace", app.Name, l.to.Name, names),
-				"the additional databases stay in %s", old.To)
-		}
 	}
-	return all
+	return all, nil
 }
 
 // defaultVariable returns the variable of a link for which the file names none; "" if the file sets that variable

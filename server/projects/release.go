@@ -222,7 +222,11 @@ func (p *pass) updateConfig(s *service, values map[string]cluster.Redacted, u *u
 		u.Declaration.Keys, u.Declaration.Mounts = p.fileKeys(s, slices.Sorted(maps.Keys(want))), p.owned(s, nil).Mounts
 	}
 	keys := sorted(owned, slices.Collect(maps.Keys(want)))
-	set, marked := p.followers(s, refs, have, keys), map[string]cluster.Secret{}
+	set, err := p.followers(s, refs, have, keys)
+	if err != nil {
+		return at("x-paas.links", err)
+	}
+	marked := map[string]cluster.Secret{}
 	for _, key := range keys {
 		old, had := have[key]
 		had = had && app.Config[key].Shared == 0

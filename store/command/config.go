@@ -20,12 +20,40 @@ type ChangeConfig struct {
 	App   cluster.AppName
 	Set   map[string]cluster.Secret
 	Unset []string
+	// Claim marks variables as cluster.Secret.Overrides without changing their values. That alone makes no release.
+	Claim []string `cbor:",omitempty"`
+}
+
+// claim also marks the current release, whose config returns if a deployment fails.
+func (c ChangeConfig) claim(d *cluster.Draft, app *cluster.App) {
+	marked := func(config map[string]cluster.Secret) map[string]cluster.Secret {
+		config = maps.Clone(config)
+		for _, key := range c.Claim {
+			if value, set := config[key]; set {
+				value.Overrides = true
+				config[key] = value
+			}
+		}
+		return config
+	}
+	app.Config = marked(app.Config)
+	d.PutApp(*app)
+	if found, err := d.State().Release(app.Name, app.Current); err == nil {
+		r := *found
+		r.Config = marked(r.Config)
+		d.PutRelease(r)
+	}
 }
 
 func (c ChangeConfig) apply(d *cluster.Draft) (Outcome, error) {
 	app, err := liveApp(d, c.App)
 	if err != nil {
 		return Outcome{}, err
+	}
+	if len(c.Claim) > 0 {
+		if c.claim(d, &app); len(c.Set)+len(c.Unset) == 0 {
+			return Outcome{}, noActiveDeployment(d, c.App)
+		}
 	}
 	if err := cmp.Or(c.check(&app), checkKeyLevel(d.State(), c.Set)); err != nil {
 		return Outcome{}, err

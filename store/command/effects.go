@@ -2,8 +2,6 @@ package command
 
 import (
 	"cmp"
-	"maps"
-	"slices"
 
 	"paas/cluster"
 	"paas/cluster/effect"
@@ -63,12 +61,16 @@ func Try(s *cluster.State, commands ...Command) (_ *cluster.State, all effect.Li
 // effectsOf compares what the apps will be once their deployments have succeeded. The scheduler's later steps then have no
 // effects of their own.
 func effectsOf(c Command, d cluster.Diff) (effect.List, error) {
-	for _, app := range slices.Sorted(maps.Keys(d.ChangedApps())) {
+	for _, app := range effect.Apps(d) {
 		d.Old, d.New = Settled(d.Old, app), Settled(d.New, app)
 	}
 	all, err := effect.Of(d, cmp.Or(c.by().Terms, &effect.Terms{}).Databases)
 	for i, e := range all {
-		all[i].Confirm = hasSideEffects(c) && effect.RuleFor(e.Kind).SideEffect != effect.Allow
+		verdict := effect.RuleFor(e.Kind).SideEffect
+		if all[i].Confirm = hasSideEffects(c) && verdict == effect.Ask; verdict == effect.Refuse {
+			return nil, cluster.Conflict("data_move", "nothing was released").Because("it %s", e.Text).
+				WithHint("in the Compose file, mount that volume or a new one at " + e.Subject + ", and run: paas apply")
+		}
 	}
 	return all, err
 }

@@ -25,8 +25,8 @@ func (p permission) needUnit(u cluster.Unit) error {
 
 // needUnprotected requires the operator role in a protected app, whose password or data would reach an app that is not.
 func (p permission) needUnprotected(from, to cluster.AppName) error {
-	source := p.state.LookupApp(from)
-	if !p.state.Protected(source) || p.state.ProjectOf(source) == p.state.ProjectOf(p.state.LookupApp(to)) {
+	own := p.state.ProjectOf(p.state.LookupApp(to))
+	if !p.state.Protected(p.state.LookupApp(from)) || own != nil && own == p.state.ProtectorOf(from) {
 		return nil
 	}
 	return refusedAs(p.need(cluster.RoleOperator, from), "%s belongs to a protected project", from)

@@ -41,7 +41,7 @@ func (c CreateProject) apply(d *cluster.Draft) (Outcome, error) {
 		if err := c.keepParent(d); err != nil {
 			return Outcome{}, err
 		}
-		p = cluster.Project{Name: c.Name, Former: p.Former} // an earlier environment may have inherited secrets
+		p = cluster.Project{Name: c.Name, Former: p.Former, FormerConfigs: p.FormerConfigs} // an earlier environment may have inherited secrets
 	}
 	p.Kept, p.Parent, p.FormerParent, p.Cloning, p.Review = true, c.Parent, "", c.Cloning, c.Review
 	d.PutProject(p)

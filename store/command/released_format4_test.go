@@ -28,6 +28,8 @@ var addedSinceFormat4 = map[string]string{
 	"cluster.Token.issuer":       "Downgrade removes it below level 6",
 	"command.RevokeToken.Logout": "Downgrade removes it below level 6",
 
+	"command.ChangeConfig.Claim":          "its proposer checks the level",
+	"command.SetTraffic.Claim":            "its proposer checks the level",
 	"cluster.App.rejections":              "recordRejection checks the level",
 	"cluster.Secret.Overrides":            "releaseplan.MarkOverrides checks the level",
 	"cluster.Project.id":                  "AssignProjectIDs checks the level",

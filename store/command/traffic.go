@@ -15,6 +15,9 @@ type SetTraffic struct {
 	// Expected holds the rules that the proposer read. If the app's rules have changed since, the command is refused, so
 	// that the other change is not lost. If nil, any rules are replaced.
 	Expected *cluster.TrafficRules `cbor:"Instead,omitempty"`
+	// Claim has the allowlist, the denied addresses and the sign-in that the user has named. They become the command's even if
+	// the file has set the same. It needs cluster.LevelOrigins.
+	Claim *cluster.TrafficRules `cbor:",omitempty"`
 }
 
 func (c SetTraffic) apply(d *cluster.Draft) (Outcome, error) {
@@ -43,23 +46,36 @@ func (c SetTraffic) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, cluster.Invalid("password", "the traffic rules were not changed").
 			Because("basic auth requires both a user name and a password")
 	}
-	if was.Equal(now) {
+	own := c.ownRules(d.State(), &app, was, now)
+	if was.Equal(now) && cluster.SameTraffic(own, app.OwnTraffic) {
 		return Outcome{}, errUnchanged
 	}
 	if app.Traffic = nil; !now.Empty() {
 		app.Traffic = &now
 	}
-	if app.OwnTraffic != nil {
-		own := app.OwnTraffic.With(was, now)
-		if d.State().Settings().FeatureLevel >= cluster.LevelOrigins {
-			own = app.OwnTraffic.AfterCommand(was, now)
-		}
-		app.OwnTraffic = &own
-	}
+	app.OwnTraffic = own
 	d.PutApp(app)
 	c.event(d, cluster.Event{Action: "traffic.set", App: c.App, Text: "requests: " + now.String(), Before: was.String(),
 		After: now.String()})
 	return Outcome{}, nil
+}
+
+// ownRules returns App.OwnTraffic after the app's rules have changed from was to now.
+func (c SetTraffic) ownRules(s *cluster.State, app *cluster.App, was, now cluster.TrafficRules) *cluster.TrafficRules {
+	switch {
+	case app.OwnTraffic == nil:
+		return nil
+	case s.Settings().FeatureLevel < cluster.LevelOrigins:
+		return new(app.OwnTraffic.With(was, now))
+	case c.Claim != nil: // as if the named rules were new
+		if was.SignIn = was.SignIn && !c.Claim.SignIn; len(c.Claim.Allow) > 0 {
+			was.Allow = nil
+		}
+		if len(c.Claim.Deny) > 0 {
+			was.Deny = nil
+		}
+	}
+	return new(app.OwnTraffic.AfterCommand(was, now))
 }
 
 // adoptTraffic combines the rules of the release r that now serves with those that users have set by command. The draft must
