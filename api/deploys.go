@@ -89,6 +89,16 @@ type DeployResult struct {
 	Preview *Preview `json:"preview,omitempty"`
 	// Rehearsal is set after a request for a rehearsal.
 	Rehearsal *RehearsalResult `json:"rehearsal,omitempty"`
+	// Incidental marks the retry of a failed first release that a link has started. Only the server sets it.
+	Incidental bool `json:"-"`
+}
+
+// ForOlderClient omits an incidental deployment. A CLI that does not expect one would fail with it, although the link is set.
+func (r *DeployResult) ForOlderClient() any {
+	if r == nil || !r.Incidental {
+		return r
+	}
+	return &DeployResult{App: r.App, URL: r.URL}
 }
 
 type deploymentInput struct {

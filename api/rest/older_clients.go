@@ -15,6 +15,9 @@ func forClient(userAgent string, body any) any {
 	if body == nil || !withoutVisitorRE().MatchString(userAgent) {
 		return body
 	}
+	if b, adapts := body.(interface{ ForOlderClient() any }); adapts {
+		body = b.ForOlderClient()
+	}
 	return withoutVisitors(reflect.ValueOf(body)).Interface()
 }
 

@@ -27,7 +27,9 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 	if err := s.checkRequest(ctx, name, in); err != nil { // before waiting for the turn
 		return nil, err
 	}
-	return s.Change(ctx, name, "a link", func(st *cluster.State, app *cluster.App) (command.Command, error) {
+	neverServed := false
+	res, err := s.Change(ctx, name, "a link", func(st *cluster.State, app *cluster.App) (command.Command, error) {
+		neverServed = app.Current == 0
 		change, databases, err := s.plan(ctx, st, app, in)
 		if err == nil && change != nil { // a link that is refused must not leave databases behind
 			_, err = releaseplan.Simulate(st, change)
@@ -37,6 +39,10 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 		}
 		return change, s.addDatabases(ctx, in.To, databases) // even without a change, because one may have been dropped
 	})
+	if res != nil {
+		res.Incidental = neverServed
+	}
+	return res, err
 }
 
 func (s linkService) checkRequest(ctx context.Context, name cluster.AppName, in api.CreateLink) error {

@@ -196,6 +196,9 @@ func (p *pass) compareImage(s *service, u *update) error {
 		return nil
 	}
 	u.newImage, u.build, u.SourceDigest = true, build, p.storedDigest(digest)
+	if slices.ContainsFunc(p.app(s).Rejections, func(r cluster.Rejection) bool { return r.Source == digest }) {
+		u.SourceDigest = digest // an older version has stored it without the key
+	}
 	return nil
 }
 
