@@ -17,7 +17,7 @@ func TestReleasedClientsDoNotWaitForTheRetryOfALink(t *testing.T) {
 			if _, _, err := h.deploy(app, procfile("web: crash 1\n")); err == nil {
 				t.Fatal("the first release has not failed")
 			}
-			client := h.newClient(api.ClientConfig{Token: h.agentToken(h.client, ""), Version: version})
+			client := h.newClient(api.ClientConfig{Token: cluster.Redacted(h.agentToken(h.client, "")), Version: version})
 			res, err := client.Link(ctx, app, api.CreateLink{To: "shop-db"})
 			if h.must(err); (res.Deployment != "") != waits || h.latestOf(app) != 2 {
 				t.Errorf("%s got %+v, and the latest release is %s", version, res, h.latestOf(app))

@@ -136,7 +136,7 @@ func TestSourceTriesEachCommitOnce(t *testing.T) {
 	if _, err := f.client.UpdateSource(t.Context(), "shop", api.SourceUpdate{Paused: true}); err != nil {
 		t.Fatal(err)
 	}
-	fixed := f.push(forgetest.Files{"build": ""})
+	fixed := f.push(forgetest.Files{"build": "", "Procfile": "web: ok fixed\n"}) // the image that was rolled back would be held
 	f.settle()
 	f.wantBuilds(fixed, 0)
 	if _, err := f.client.UpdateSource(t.Context(), "shop", api.SourceUpdate{}); err != nil {

@@ -2,7 +2,6 @@ package apps
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -132,8 +131,11 @@ type Decider struct{ *control.Plane }
 // DecideConfig returns the decision for a change of variables.
 func (s Decider) DecideConfig(ctx context.Context, in api.ChangeConfig) deploy.Decision {
 	return func(st *cluster.State, app *cluster.App) (command.Command, error) {
+		if err := releaseplan.CheckChange(in); err != nil {
+			return nil, err
+		}
 		cmd, err := s.changes(s.By(ctx), st, app, in)
-		if err = cmp.Or(releaseplan.CheckChange(in), err); err != nil || len(cmd.Set)+len(cmd.Unset)+len(cmd.Claim) == 0 {
+		if err != nil || len(cmd.Set)+len(cmd.Unset)+len(cmd.Claim) == 0 {
 			return nil, err
 		}
 		return *cmd, nil
