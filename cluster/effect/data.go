@@ -45,7 +45,7 @@ func (c appChange) compareData() {
 	if c.now.app.Service != nil {
 		return
 	}
-	if c.VolumesChanged() {
+	if c.VolumesChanged() || !slices.Equal(c.was.imageVolumes(), c.now.imageVolumes()) {
 		c.compareMounts()
 	}
 	if r := c.now.app.DataRollback; r.Active() && !c.was.app.DataRollback.Active() {
@@ -77,6 +77,15 @@ func (c appChange) compareDatabases(was, now Uses) {
 	for _, at := range slices.Sorted(maps.Keys(was)) {
 		if data := was[at]; data.Name != "" && !now.has(data) && !moved.has(data) {
 			c.add(DetachesData, data.Name, "takes %s from %s", data.Name, c.name)
+		}
+	}
+	// A remaining variable, such as a direct URL for migrations, does not replace that of the link. A new one does.
+	added := maps.Clone(now)
+	maps.DeleteFunc(added, func(at string, data Data) bool { return was[at] == data })
+	for _, l := range c.was.app.Links {
+		data := was[l.Variable]
+		if _, stays := now[l.Variable]; !stays && data.Name != "" && now.has(data) && !added.has(data) {
+			c.add(DetachesData, data.Name, "takes %s of %s from %s", l.Variable, data.Name, c.name)
 		}
 	}
 }
@@ -140,12 +149,18 @@ func (c appChange) compareMounts() {
 	added := slices.IndexFunc(declares, func(at string) bool {
 		return now[at] != used[at] && !was.has(now[at]) && !slices.Contains(stated, at)
 	})
+	// An app without a Compose file gets no volume there. Its user can attach one after the deployment.
+	unmounted := slices.IndexFunc(declares, func(at string) bool { return now[at].Name == "" && !slices.Contains(declared, at) })
 	for _, at := range slices.Sorted(maps.Keys(was)) {
+		dropped := written[at].Name != "" && slices.Contains(declared, at) && !slices.Contains(declares, at)
 		switch {
 		case moved[at].Name != "":
 		case now[at] != was[at]:
 			c.add(DetachesData, at, "takes %s at %s from %s", was[at].Name, at, c.name)
-		case added >= 0 && written[at].Name != "" && slices.Contains(declared, at) && !slices.Contains(declares, at):
+		case dropped && unmounted >= 0 && c.now.release.Declaration == nil:
+			c.add(DetachesData, at, "starts %s without the data of %s, because the image's VOLUME has moved from %s to %s",
+				c.name, was[at].Name, at, declares[unmounted])
+		case dropped && added >= 0:
 			c.add(AbandonsData, declares[added], "would start %s without the data of %s, because the image's VOLUME has moved from %s to %s",
 				c.name, was[at].Name, at, declares[added])
 		}
