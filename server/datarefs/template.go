@@ -32,7 +32,8 @@ func (r *Resolver) SealChange(by command.By, in api.ChangeConfig) (map[string]cl
 	for key := range set {
 		old, v := have[key], next[key]
 		// The import of an export keeps the references, although a text cannot tell url from direct_url.
-		same := old.Text() == v.Text() && old.stored.Refers == nil && (old.references() == nil || slices.Equal(old.hosts(), v.hosts()))
+		same := (old.Text() == v.Text() || old.Text() == v.rewrite(useLinkHost).Text()) && old.stored.Refers == nil &&
+			(old.references() == nil || slices.Equal(old.hosts(), v.hosts()))
 		if templates[key] {
 			same = old.Equal(v) && slices.Equal(old.references(), v.references())
 		}
