@@ -108,8 +108,8 @@ SEEDS ?= 1-200
 simulate: ## the control plane in fake time under seeded faults; SEEDS=N replays one, RUNS=2 checks that replays are exact
 	$(FEWER_GCS) RUNS=$(RUNS) scripts/simulate $(SEEDS)
 
-model: ## random operations of users on 3 servers in fake time; SEEDS=N repeats one sequence
-	MODEL_SEEDS=$(SEEDS) $(GO_TEST) -count=1 -timeout 0 -run '^TestModel(UpdatesSurviveLeaderChanges)?$$' ./server
+model: ## random operations of users in fake time, and which pairs of them met; SEEDS=N repeats and shortens one sequence
+	MODEL_SEEDS=$(SEEDS) $(GO_TEST) -v -cpu 1 -count=1 -timeout 0 -run '^TestModel(UpdatesSurviveLeaderChanges)?$$' ./server
 
 SINCE ?= HEAD
 quick: ## the architecture's rules, and the tests of packages that changed since the commit SINCE

@@ -99,6 +99,7 @@ func (g group) await(what string, cond func() bool) {
 func (h *host) adopt(name string) *host {
 	h.t.Helper()
 	other := &host{t: h.t, name: name, listen: heldport.Address(h.t), asker: h.asker, catalogs: h.catalogs, registry: h.registry, dir: filepath.Join(h.t.TempDir(), name), images: &stubImages{real: h.images.real}, agent: newStubAgent(h.t), log: &fixture.Log{}, token: h.token, raftTimeout: h.raftTimeout}
+	other.agent.programs, other.agent.memoryBytes = h.agent.programs, h.agent.memoryBytes
 	h.t.Cleanup(func() {
 		if other.stop != nil {
 			other.stop()

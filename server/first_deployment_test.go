@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -114,18 +113,4 @@ func TestTheGitFormOffersWhatTheRepositoryNeeds(t *testing.T) {
 	if a := u.settle("shop"); a.Source.Paused || a.Config["API_KEY"].Key == "" || a.Release.Processes["web"].MemoryBytes != 100<<20 {
 		t.Errorf("got %+v", a)
 	}
-}
-
-// retryWithAVariable deploys code that crashes without a new variable, and retries it with that variable.
-func (m *model) retryWithAVariable(app cluster.AppName, _ int) error {
-	key := fmt.Sprint("NEEDED_", m.next())
-	_, err := m.client().DeploySource(m.ctx(), app, api.DeploySource{Archive: sourceArchive(m.t, procfile("web: needs "+key+"\n"))}, nil)
-	if cluster.KindOf(err) != cluster.KindRolloutFailed { // a Compose service has its own command
-		return err
-	}
-	retry := api.Rollback{To: m.leader().server.Store.State().LookupApp(app).Latest, Again: true,
-		Config: &api.ChangeConfig{Set: map[string]cluster.Redacted{key: "1"}}}
-	return cmp.Or(m.settle(), m.previewed(app, api.PreviewRequest{Rollback: &retry}, func() error {
-		return errorOf(m.client().Rollback(m.ctx(), app, retry))
-	}), m.deploy(app, 0)) // no other app may be promoted to this code
 }

@@ -575,6 +575,9 @@ type stubAgent struct {
 	crashing []string
 	// welcome has the settings that its router got last.
 	welcome atomic.Pointer[mesh.Welcome]
+	// programs plays databases and migrations unless it is nil. memoryBytes is the node's memory; 0 means 1 GiB.
+	programs    *stubPrograms
+	memoryBytes int64
 }
 
 type stubReplica struct {
@@ -591,7 +594,9 @@ func newStubAgent(t testing.TB) *stubAgent {
 func (a *stubAgent) run(ctx context.Context, s *Server) {
 	for ctx.Err() == nil {
 		if err := a.connect(ctx, s); err != nil && ctx.Err() == nil {
-			a.t.Logf("agent: session ended: %v", err)
+			if a.programs == nil { // "make model" is verbose, and changes leaders all the time
+				a.t.Logf("agent: session ended: %v", err)
+			}
 			_ = wait.Sleep(ctx, 50*time.Millisecond)
 		}
 	}
@@ -608,7 +613,7 @@ func (a *stubAgent) connect(ctx context.Context, s *Server) error {
 	}
 	sess, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Calls: a, Heartbeat: a.disk.heartbeat, Volume: a.disk.copy, Logger: slog.New(slog.DiscardHandler), Hello: mesh.Hello{
 		Node: cluster.Node{ID: node.ID, Name: name, Zone: zone, Router: a.node == nil, Apps: true, Address: s.Addr().String(),
-			FeatureLevel: cluster.FeatureLevel, Arch: "amd64", MemoryBytes: 1 << 30, CPUMilli: 4000},
+			FeatureLevel: cluster.FeatureLevel, Arch: "amd64", MemoryBytes: cmp.Or(a.memoryBytes, 1<<30), CPUMilli: 4000},
 		Observed: a.observed(nil)}, OnWelcome: func(w mesh.Welcome) { a.welcome.Store(&w) }})
 	if err != nil {
 		return err
@@ -831,7 +836,7 @@ func (a *stubAgent) Exec(ctx context.Context, in mesh.ExecRequest, t mesh.Termin
 		volume = r.a.Mounts[0].Volume
 	}
 	a.mu.Unlock()
-	if a.disk.script(ctx, t, volume) {
+	if a.programs.script(ctx, in.Command, t, a.disk, volume) || a.disk.script(ctx, t, volume) {
 		return 0, nil
 	}
 	return a.command(ctx, in.Command, map[string]cluster.Redacted{"ALLOCATION": cluster.Redacted(in.Allocation)}, t)
@@ -864,9 +869,10 @@ func (a *stubAgent) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal
 	a.runs++
 	a.mu.Unlock()
 	if in.Assignment.Type == "restore" && len(in.Assignment.Mounts) == 1 {
+		defer a.programs.replayLog(in.Command, a.disk, in.Assignment.Mounts[0].Volume)
 		return a.disk.copy(ctx, mesh.VolumeRequest{App: in.App, Volume: in.Assignment.Mounts[0]}, t)
 	}
-	return a.command(ctx, in.Command, in.Assignment.Env, t)
+	return a.command(ctx, a.programs.migrate(in.Command, in.Assignment), in.Assignment.Env, t)
 }
 
 func (a *stubAgent) command(ctx context.Context, argv []string, env map[string]cluster.Redacted, t mesh.Terminal) (int, error) {

@@ -19,6 +19,9 @@ func (a *stubAgent) playRun(r *stubReplica) {
 	if command == nil {
 		command = r.a.Process.Command
 	}
+	if !r.obs.State.Terminal() {
+		command = a.programs.migrate(command, &r.a)
+	}
 	code, exits := strings.CutPrefix(strings.Join(command, " "), "exit ")
 	switch {
 	case r.obs.State.Terminal():

@@ -10,15 +10,21 @@ import (
 	"paas/cluster"
 )
 
-// labelBuildNode leaves the first server without a label, so that one can always build.
-func (m *model) labelBuildNode(server, mode int) error {
+// labelBuildNode never turns the builds of the first server off, so that one can always build.
+func (m *model) labelBuildNode(_ cluster.AppName, n int) error {
 	m.frozen = true
-	labels := map[string]string{cluster.LabelBuilds: pick([]string{cluster.BuildsOn, cluster.BuildsOff, cluster.BuildsOnly}, mode)}
-	return errorOf(m.client().UpdateNode(m.ctx(), string(pick(m.servers[1:], server).server.Self), api.UpdateNode{SetLabels: labels}))
+	h, mode := pick(m.servers, n/3), pick([]string{cluster.BuildsOn, cluster.BuildsOff, cluster.BuildsOnly}, n)
+	if h == m.servers[0] {
+		mode = cluster.BuildsOn
+	}
+	return errorOf(m.client().UpdateNode(m.ctx(), string(h.server.Self), api.UpdateNode{SetLabels: map[string]string{cluster.LabelBuilds: mode}}))
 }
 
 // deployAcrossLeaders requires that a leader change during a build neither repeats the build nor its release.
-func (m *model) deployAcrossLeaders(app cluster.AppName, _ int) error {
+func (m *model) deployAcrossLeaders(app cluster.AppName, n int) error {
+	if len(m.servers) == 1 || m.refusesDeployment(app) {
+		return m.deploy(app, n)
+	}
 	old, started, stepped := m.leader(), m.servers.slowBuilds(), make(chan error)
 	before := old.server.Store.State().LookupApp(app)
 	time.AfterFunc(5*time.Second, func() { stepped <- old.stepDown() })
@@ -29,7 +35,7 @@ func (m *model) deployAcrossLeaders(app cluster.AppName, _ int) error {
 	} else if err != nil {
 		return err
 	}
-	st, now := m.leader().server.Store.State(), m.servers.slowBuilds()
+	st, now := m.state(), m.servers.slowBuilds()
 	builds := slices.Collect(st.Builds(app))
 	last := builds[len(builds)-1]
 	i := slices.IndexFunc(m.servers, func(h *host) bool { return h.server.Self == last.Builders[0].Node })

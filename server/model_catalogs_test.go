@@ -29,23 +29,17 @@ func modelTemplate(commit string) string {
 	return fmt.Sprintf("services: {web: {image: 'notes:%d'}}", n)
 }
 
-func (m *model) askCatalog(n int) cluster.CatalogName {
-	name := pick([]cluster.CatalogName{"acme", "other"}, n)
-	m.title += " " + string(name)
+// changeCatalog adds one of two catalogs. If that exists, it updates or removes it.
+func (m *model) changeCatalog(_ cluster.AppName, n int) error {
+	name := pick([]cluster.CatalogName{"acme", "acme", "other"}, n)
 	m.asked = append(m.asked, "catalog "+string(name))
-	return name
-}
-
-func (m *model) addCatalog(a, _ int) error {
-	return errorOf(m.client().AddCatalog(m.ctx(), api.AddCatalog{Name: m.askCatalog(a), URL: "https://git.invalid/templates.git"}))
-}
-
-func (m *model) updateCatalog(a, _ int) error {
-	return errorOf(m.client().UpdateCatalog(m.ctx(), m.askCatalog(a)))
-}
-
-func (m *model) removeCatalog(a, _ int) error {
-	return m.client().RemoveCatalog(m.ctx(), m.askCatalog(a))
+	switch {
+	case m.facts["catalog "+string(name)] == "":
+		return errorOf(m.client().AddCatalog(m.ctx(), api.AddCatalog{Name: name, URL: "https://git.invalid/templates.git"}))
+	case n%2 == 0:
+		return errorOf(m.client().UpdateCatalog(m.ctx(), name))
+	}
+	return m.client().RemoveCatalog(m.ctx(), name)
 }
 
 // observeCatalogs records each catalog's commit, and requires that the leader serves the templates of that commit.

@@ -16,6 +16,9 @@ func (m *model) migrate(app, db cluster.AppName, command string) (good, bad stri
 	if err != nil {
 		return "", "", err
 	}
+	if m.hasLog(db) {
+		good = m.write(v)
+	}
 	files := procfile(fmt.Sprintf("web: ok %d\nrelease: %s\n", m.next(), command))
 	err = m.build(app, api.DeploySource{Archive: sourceArchive(m.t, files)})
 	return good, m.write(v), err
@@ -37,8 +40,9 @@ func (m *model) swapData(app cluster.AppName, in api.DataRollback, entries int) 
 		return in, err
 	}
 	before := m.state()
-	m.ask(app, "shared variable")
-	if err := m.runInterruptedTask(entries, step); err != nil {
+	m.askRollback(app, api.Rollback{To: p.Data.To, KeepConfig: in.KeepConfig})
+	m.askShown(p.Effects)
+	if err := m.runTask(entries, step); err != nil {
 		return in, err
 	}
 	passTime(time.Second)
@@ -61,27 +65,34 @@ func (m *model) swapData(app cluster.AppName, in api.DataRollback, entries int) 
 
 // rollBackMigration takes a new migration back, with a leader change. If n is odd, it then undoes that.
 func (m *model) rollBackMigration(app cluster.AppName, n int) error {
-	var db cluster.AppName
-	for _, l := range cmp.Or(m.state().LookupApp(app), &cluster.App{}).Links {
-		if l.Variable == "REDIS_URL" {
-			db = l.To
-		}
-	}
-	good, bad, err := m.migrate(app, db, "ok")
+	db, err := m.databaseOf(app)
 	if err != nil {
 		return err
 	}
-	undo, err := m.swapData(app, api.DataRollback{Before: m.state().LookupApp(app).Latest, Databases: []cluster.AppName{db}}, 2*n)
+	var good, bad string
+	if err := m.prepare(func() (err error) {
+		if name := m.step.place.project(); m.current(app).Declaration != nil && m.current(app).Processes[cluster.ProcessRelease].Command == nil {
+			err = m.applyFile(name, m.project(name).file.with("release"), decline)
+		}
+		if err == nil {
+			good, bad, err = m.migrate(app, db, "migrate")
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	undo, err := m.swapData(app, api.DataRollback{Before: m.state().LookupApp(app).Latest, Databases: []cluster.AppName{db}}, n%24)
 	if err = cmp.Or(err, m.wantContent(db, good)); err != nil || n%2 == 0 {
 		return err
 	}
-	if _, err = m.swapData(app, undo, n); err != nil {
+	m.checkpoint()
+	if _, err = m.swapData(app, undo, n%12); err != nil {
 		return errors.New("the undo has failed: " + err.Error())
 	}
 	return m.wantContent(db, bad)
 }
 
-// rollBackWithData takes back whatever earlier steps have left.
+// rollBackWithData takes back whatever earlier steps have left, or else a new migration.
 func (m *model) rollBackWithData(app cluster.AppName, n int) error {
 	var in api.DataRollback
 	for x := range m.state().Deployments(app) {
@@ -89,5 +100,8 @@ func (m *model) rollBackWithData(app cluster.AppName, n int) error {
 			in.To = x.From
 		}
 	}
-	return errorOf(m.swapData(app, in, n))
+	if _, _, err := m.confirmData(app, in); err != nil {
+		return m.rollBackMigration(app, n)
+	}
+	return errorOf(m.swapData(app, in, n%12))
 }

@@ -2,261 +2,200 @@ package server
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
-	"testing"
-	"testing/synctest"
 	"time"
 
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/server/forge/forgetest"
 )
 
-// model is a cluster under the model test.
-type model struct {
-	t       *testing.T
-	servers group
-	// names has the present names of the apps blog and staging.
-	names [2]cluster.AppName
-	// labels identify apps across renames, by their IDs.
-	labels  map[cluster.AppID]string
-	counter int
-	// repository is the source of the project site. entries is the result of the last call of interrupt.
-	repository *forgetest.Project
-	entries    int
-
-	// facts were observed after the last step. secrets has the first value of each generated variable.
-	facts, secrets map[string]string
-	// title describes the running step. It may change or remove the facts that begin with one of asked, and add any
-	// unless frozen is set.
-	title  string
+// intent is what the change since the last checkpoint may do.
+type intent struct {
+	// actor has made the change; nil is the cluster's owner.
+	actor *modelUser
+	// The change may alter or remove the facts that begin with one of asked. It may add facts and releases unless frozen is set.
 	asked  []string
 	frozen bool
+}
 
-	// user makes the requests of the running step, and nil means the cluster's owner. actor made those of the last step.
-	user, actor *modelUser
-	users       []*modelUser
+// These subjects are no facts, but a change must ask for them in the same way.
+const (
+	toOpen    = "opening"
+	toCross   = "crossing"
+	toRegress = "regression"
+)
+
+// history is what the model remembers of earlier steps. Apps appear in it with their labels.
+type history struct {
+	// facts were observed at the last check. Those in optional may vanish, because they belong to a route or a process type.
+	facts    map[string]string
+	optional map[string]bool
+	// views has what the API has last shown of each app.
+	views map[string]*appView
+	// secrets has the first value of each generated variable.
+	secrets map[string]string
 	// markers has every secret that has existed, by value. shared has "LABEL VALUE" for each that an app was given.
 	markers map[string]marker
 	shared  map[string]bool
-	// ownRules has the last value that a command has set for each traffic rule, by the key of its fact.
-	ownRules map[string]string
+	// ownRules has the traffic rules that commands have set, and admitted the anonymous requests that reach each running app.
+	ownRules map[string]map[string]ownRule
+	admitted map[string][]probe
+	// migrated and rejected have "LABEL DIGEST" for each image whose migration has succeeded, or that a user has rolled back.
+	migrated, rejected map[string]bool
+	// unlinked has the apps that have had no database since a command has unlinked theirs. outlived has "LABEL VARIABLE"
+	// for the variables that have stayed when an app lost its link.
+	unlinked, outlived map[string]bool
+	// patches has the patch version of each third-party image by digest, and writers that of the last one in each volume.
+	patches map[string]int
+	writers map[cluster.VolumeID]int
+	// homes has the project of each app and volume, also after the app is gone.
+	homes map[string]*modelProject
 }
 
-func (m *model) ctx() context.Context { return m.t.Context() }
-
-func (m *model) leader() *host {
-	at, _ := m.servers.leader()
-	return m.servers[at]
+func newHistory() history {
+	return history{facts: map[string]string{}, optional: map[string]bool{}, views: map[string]*appView{}, secrets: map[string]string{},
+		markers: map[string]marker{}, shared: map[string]bool{}, ownRules: map[string]map[string]ownRule{},
+		migrated: map[string]bool{}, rejected: map[string]bool{}, patches: map[string]int{}, writers: map[cluster.VolumeID]int{},
+		unlinked: map[string]bool{}, outlived: map[string]bool{}, homes: map[string]*modelProject{}}
 }
 
-func (m *model) client() *api.Client {
-	if m.user != nil {
-		return m.user.clientOf(m.leader())
-	}
-	return m.leader().client
+func (m *model) wasAsked(key string) bool {
+	return slices.ContainsFunc(m.asked, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
 
-func (m *model) next() int { m.counter++; return m.counter }
-
-// label returns the identity of an app, such as "blog#1", or "" if there is no such app.
-func (m *model) label(name cluster.AppName) string {
-	app, err := m.leader().server.Store.State().App(name)
-	if err != nil {
-		return ""
-	}
-	key := app.ID
-	if m.labels[key] == "" {
-		m.labels[key] = fmt.Sprintf("%s#%d", name, m.next())
-	}
-	return m.labels[key]
+// allows reports whether the change may have a risky effect on an app. An agent may only choose any image.
+func (m *model) allows(app cluster.AppName, risk string) bool {
+	return (!m.actor.isAgent() || risk == toRegress) && (m.wasAsked(m.label(app)+" "+risk) || m.wasAsked(string(app)+" "+risk))
 }
 
-// ask allows the running step to change facts of an app. The subject "" stands for all.
-func (m *model) ask(app cluster.AppName, subjects ...string) {
-	for _, s := range subjects {
-		m.asked = append(m.asked, m.label(app)+" "+s)
-	}
-}
+func (m *model) recordOptional(key, value string) { m.facts[key], m.optional[key] = value, true }
 
-// passTime advances the fake time, and waits for what that has caused.
-func passTime(d time.Duration) {
-	time.Sleep(d)
-	synctest.Wait()
-}
-
-// settle waits until nothing is in progress.
-func (m *model) settle() (err error) {
-	for range 1500 {
-		passTime(200 * time.Millisecond)
-		if err = m.busy(); err == nil {
-			return nil
-		}
-	}
-	return err
-}
-
-func (m *model) busy() error {
-	st := m.leader().server.Store.State()
-	for app := range st.Apps() {
-		wanted := 0
-		if r, err := st.Release(app.Name, app.Current); err == nil {
-			for t := range r.Processes {
-				wanted += app.Scaled(t) // no operation leaves a process stopped
-			}
-		}
-		replicas := slices.Collect(st.ReplicasOf(app.Name))
-		if app.Destroying || st.ActiveDeployment(app.Name) != nil || len(replicas) != wanted ||
-			slices.ContainsFunc(replicas, func(a *cluster.Allocation) bool {
-				return a.Desired != cluster.DesiredRun || a.Observed.State != cluster.AllocationHealthy && !a.Completed() ||
-					st.Outdated(app, a)
-			}) {
-			return fmt.Errorf("%s does not settle; it has %d of %d replicas", app.Name, len(replicas), wanted)
-		}
-	}
-	return nil
-}
-
-// check compares the facts with those of the previous step.
+// check compares the facts with those of the previous check.
 func (m *model) check() error {
 	if err := m.settle(); err != nil {
 		return err
 	}
 	before := m.facts
 	m.facts = map[string]string{}
-	errs := []error{m.observeWhatIf()}
-	errs = append(errs, m.observeApps(), m.observeVolumes(), m.observeBackups(), m.observeSettings(), m.observeSignIn(), m.checkReach())
-	errs = append(errs, m.observeRules(before), m.observeCatalogs(), m.observeProjects(), m.observeUpdates())
-	m.observePaths(before)
+	if err := m.refreshViews(); err != nil {
+		return err
+	}
+	routes := m.leader().server.fleet.Assigner().Routes(m.state()).Table().Routes
+	errs := []error{m.observeProjects(before), m.observeApps(), m.observeConnections(), m.observeImages(before), m.observeVolumes(),
+		m.observeSettings(), m.observeSignIn(routes), m.checkAccess(routes), m.checkRules(routes), m.checkReach(),
+		m.observeWhatIf(), m.observeCatalogs(), m.observeUpdates()}
+	m.observePaths(routes, before)
 	for _, key := range slices.Sorted(maps.Keys(before)) {
-		asked := slices.ContainsFunc(m.asked, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
-		if before[key] != m.facts[key] && !asked {
-			errs = append(errs, fmt.Errorf("%s changed unasked from %q to %q", key, before[key], m.facts[key]))
+		if now, exists := m.facts[key]; now != before[key] && (exists || !m.optional[key]) {
+			errs = append(errs, m.checkChange(key, before[key], now))
 		}
 	}
 	for key, value := range m.facts {
-		if _, known := before[key]; !known && m.frozen && value != keptBackup {
+		if _, known := before[key]; !known && m.frozen {
 			errs = append(errs, fmt.Errorf("%s appeared with %q", key, value))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// replicas returns what the nodes run for an app.
-func (m *model) replicas(app cluster.AppName) (all []mesh.Assignment) {
-	st := m.leader().server.Store.State()
-	for _, h := range m.servers {
-		h.agent.mu.Lock()
-		for a := range st.ReplicasOf(app) {
-			if r := h.agent.have[a.ID]; r != nil {
-				all = append(all, r.a)
-			}
-		}
-		h.agent.mu.Unlock()
-	}
-	return all
-}
-
-func (m *model) observeApps() error {
-	apps, err := m.client().Apps(m.ctx())
-	errs := []error{err}
-	for _, app := range apps {
-		label := m.label(app.Name)
-		for _, replica := range m.replicas(app.Name) {
-			errs = append(errs, m.observeLinks(&app, replica), m.observeMounts(&app, replica), m.observeSecrets(&app, replica))
-			if app.Child == nil {
-				m.facts[label+" size"] = fmt.Sprint(replica.Process.MemoryBytes >> 20)
-				m.facts[label+" check"] = replica.Process.Check.String()
-			}
-		}
-		if app.Child == nil {
-			m.facts[label+" URL"], m.facts[label+" jobs"] = app.URL, app.Jobs["report"].Schedule
-			for _, p := range app.Ports {
-				m.facts[label+" "+p.Title()] = fmt.Sprint(p.Target, p.Allow)
-			}
-			m.facts[label+" build settings"] = fmt.Sprintf("%+v", app.OwnBuildSettings())
-			m.facts[label+" visitors"] = fmt.Sprint("closed: ", m.closed(app.Name))
-		}
-	}
-	return errors.Join(errs...)
-}
-
-// observeLinks requires that a replica uses the database that "paas links" shows, with a password that works.
-func (m *model) observeLinks(app *api.AppInfo, replica mesh.Assignment) error {
-	target := func(key string) cluster.AppName {
-		for _, l := range replica.Links {
-			if value := replica.Env[key].Reveal(); value == string(l.Host) || strings.Contains(value, "@"+string(l.Host)+":") {
-				return l.To
-			}
-		}
-		return ""
-	}
-	if app.Child == nil {
-		m.facts[m.label(app.Name)+" database"] = m.label(target("REDIS_URL"))
-		if to := target("DB_HOST"); to != "" {
-			m.facts[m.label(app.Name)+" host"] = m.label(to)
-		}
-		if to := target("COPIED_URL"); to != "" {
-			m.facts[m.label(app.Name)+" copy"] = m.label(to)
-		} else if replica.Env["COPIED_URL"] == "" {
-			m.ask(app.Name, "copy") // a rollback may remove a variable of the user
-		}
-	}
-	var shown cluster.AppName
-	if i := slices.IndexFunc(app.Links, func(l cluster.Link) bool { return l.Variable == "REDIS_URL" }); i >= 0 {
-		shown = app.Links[i].To
-	}
-	if used := target("REDIS_URL"); used != shown || shown == "" && replica.Env["REDIS_URL"] != "" {
-		return fmt.Errorf("the links of %s show %q, but its replica uses %q", app.Name, shown, used)
-	} else if shown == "" {
-		return nil
-	}
-	if db, err := m.client().App(m.ctx(), shown); err != nil || (db.Child == nil) != (app.Child == nil) {
-		return fmt.Errorf("%s uses %s, and only one is part of a review app; %v", app.Name, shown, err)
-	}
-	own, err := m.client().ServiceURL(m.ctx(), shown)
-	if err != nil {
-		return err
-	}
-	if u, err := url.Parse(own.URL); err != nil || !strings.Contains(replica.Env["REDIS_URL"].Reveal(), u.User.String()+"@") {
-		return fmt.Errorf("%s has a wrong password for %s", app.Name, shown)
+// checkChange judges the change of a fact. The limits of agents and of protected projects hold whatever the step has asked.
+func (m *model) checkChange(key, was, now string) error {
+	owner, subject, _ := strings.Cut(key, " ")
+	kind, _, _ := strings.Cut(subject, " ")
+	switch {
+	case kind == "release" && now != "" && !m.frozen:
+	case !m.wasAsked(key):
+		return fmt.Errorf("%s changed unasked from %q to %q", key, was, now)
+	case m.actor.isAgent() && was != "" && (kind == "database" || kind == "volume" ||
+		now == "" && slices.Contains([]string{"release", "data", "variable", "jobs", "path", "schedule"}, kind)):
+		return fmt.Errorf("an agent has changed %s from %q to %q", key, was, now)
+	case m.isProtected(owner) && now == "" && (kind == "release" || kind == "data"):
+		return fmt.Errorf("%s was destroyed in a protected project", owner)
+	case m.isProtected(owner) && was != "" && (kind == "database" || kind == "volume" || kind == "schedule") &&
+		!m.actor.has(cluster.RoleOperator, owner):
+		return fmt.Errorf("%s has changed %s in a protected project from %q to %q", m.actor.title, key, was, now)
 	}
 	return nil
 }
 
-// observeMounts requires that a replica has the volumes that "paas volumes" shows.
-func (m *model) observeMounts(app *api.AppInfo, replica mesh.Assignment) error {
-	volumes, err := m.client().Volumes(m.ctx(), app.Name)
-	if err != nil {
-		return err
+func (m *model) observeApps() error {
+	var errs []error
+	st := m.state()
+	for app := range st.Apps() {
+		label := m.label(app.Name)
+		view := m.views[label]
+		for _, replica := range m.replicas(app.Name) {
+			errs = append(errs, m.observeMounts(view, replica))
+			if !st.Temporary(app) {
+				errs = append(errs, m.observeSecrets(view.app, replica), m.observeProcess(app, replica))
+			}
+		}
+		if st.Temporary(app) {
+			continue
+		}
+		m.facts[label+" release"], m.facts[label+" jobs"] = app.Latest.String(), view.app.Jobs["report"].Schedule
+		if st.ServesWeb(app) {
+			m.recordOptional(label+" URL", view.app.URL)
+			m.recordOptional(label+" visitors", fmt.Sprint("closed: ", m.closed(app.Name)))
+		}
+		for _, p := range view.app.Ports {
+			m.facts[label+" "+p.Title()] = fmt.Sprint(p.Target, p.Allow)
+		}
+		m.facts[label+" build settings"] = fmt.Sprintf("%+v", view.app.OwnBuildSettings())
 	}
-	archives, err := m.client().Archives(m.ctx(), app.Name)
+	return errors.Join(errs...)
+}
+
+// observeProcess records the settings of a replica. However a service got its image, it must have the port of its file.
+func (m *model) observeProcess(app *cluster.App, replica mesh.Assignment) error {
+	label := m.label(app.Name)
+	m.recordOptional(fmt.Sprint(label, " size of ", replica.Type), fmt.Sprint(replica.Process.MemoryBytes>>20))
+	m.recordOptional(fmt.Sprint(label, " check of ", replica.Type), replica.Process.Check.String())
+	for _, key := range []string{"COLOR", "MARKER", "FROM_FILE"} {
+		m.facts[label+" variable "+key] = replica.Env[key].Reveal()
+	}
+	if serviceOf(app) == "web" && replica.Type == cluster.ProcessWeb && replica.Process.Port != 3000 {
+		return fmt.Errorf("%s has the port %d instead of that of its file", app.Name, replica.Process.Port)
+	}
+	return nil
+}
+
+// ask allows the running step to change facts of an app. The subject "" stands for all. An app that does not exist yet
+// has its name for a label.
+func (m *model) ask(app cluster.AppName, subjects ...string) {
+	for _, s := range subjects {
+		m.asked = append(m.asked, cmp.Or(m.label(app), string(app))+" "+s)
+	}
+}
+
+// observeMounts requires that a replica has the volumes that "paas volumes" shows.
+func (m *model) observeMounts(view *appView, replica mesh.Assignment) error {
+	label, st := m.label(view.app.Name), m.state()
 	shown, used := map[string]cluster.VolumeID{}, map[string]cluster.VolumeID{}
-	for _, v := range volumes {
+	for _, v := range view.volumes {
 		if v.Process != replica.Type {
 			continue
 		}
-		if shown[v.Path] = v.ID; app.Child == nil {
-			m.facts[m.label(app.Name)+" volume at "+v.Path] = string(v.ID)
+		if shown[v.Path] = v.ID; st.Temporary(st.LookupApp(view.app.Name)) {
+			continue
 		}
-		if slices.ContainsFunc(archives, func(x api.ArchiveInfo) bool { return x.Volume == v.Name && x.Scheduled }) {
-			m.facts[m.label(app.Name)+" schedule at "+v.Path] = "on"
+		m.facts[label+" volume at "+v.Path] = string(v.ID)
+		if slices.ContainsFunc(view.archives, func(x api.ArchiveInfo) bool { return x.Volume == v.Name && x.Scheduled }) {
+			m.facts[label+" schedule at "+v.Path] = "on"
 		}
 	}
 	for _, mount := range replica.Mounts {
 		used[mount.Path] = mount.Volume
 	}
 	if !maps.Equal(shown, used) {
-		return fmt.Errorf("the volumes of %s show %v, but its replica has %v", app.Name, shown, used)
+		return fmt.Errorf("the volumes of %s show %v, but its replica has %v", view.app.Name, shown, used)
 	}
-	return err
+	return nil
 }
 
 // observeSecrets requires that a generated value never changes, not even while no app has it.
@@ -276,9 +215,9 @@ func (m *model) observeSecrets(app *api.AppInfo, replica mesh.Assignment) error 
 
 // observeVolumes records the content of each volume that a node still has. It first writes to those that are new.
 func (m *model) observeVolumes() error {
-	st := m.leader().server.Store.State()
+	st := m.state()
 	for v := range st.Volumes() {
-		if app, err := st.App(v.App); !v.Written || v.Destroyed || err == nil && app.Child != nil {
+		if app, err := st.App(v.App); !v.Written || v.Destroyed || err == nil && st.Temporary(app) {
 			continue
 		}
 		disk := m.diskOf(v)
@@ -288,7 +227,7 @@ func (m *model) observeVolumes() error {
 		if disk.read(v.ID) == "" {
 			m.write(v)
 		}
-		m.facts["data of "+string(v.ID)] = disk.read(v.ID)
+		m.facts[string(v.ID)+" data"] = disk.read(v.ID)
 	}
 	return nil
 }
@@ -300,8 +239,12 @@ func (m *model) diskOf(v *cluster.Volume) *stubDisk {
 // write gives a volume new content, as its app would, and returns that.
 func (m *model) write(v *cluster.Volume) string {
 	content := fmt.Sprint("write ", m.next())
+	passTime(logLead)
 	m.diskOf(v).write(v.ID, content)
-	m.facts["data of "+string(v.ID)] = content
+	m.programs.with(func() {
+		m.programs.log[v.ID] = append(m.programs.log[v.ID], fmt.Sprintln(time.Now().UnixMilli(), content))
+	})
+	m.facts[string(v.ID)+" data"] = content
 	return content
 }
 

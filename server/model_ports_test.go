@@ -16,6 +16,9 @@ func (m *model) openPort(app cluster.AppName, n int) error {
 }
 
 func (m *model) closePort(app cluster.AppName, n int) error {
+	if err := m.prepare(func() error { return m.openPort(app, n) }); err != nil && !isRefusal(err) {
+		return err
+	}
 	m.ask(app, modelPort(n).Title())
 	return api.ClosePublicPort(m.ctx(), m.client(), app, modelPort(n))
 }

@@ -5,309 +5,251 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
-	"testing"
-	"time"
 
 	"paas/api"
+	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/forge/forgetest"
 )
 
-// modelEnvironment is the clone of the project shop.
-const modelEnvironment cluster.ProjectName = "shop-qa"
-
-func (m *model) state() *cluster.State { return m.leader().server.Store.State() }
-
-// interrupt runs begin, and changes the leader once the log has grown by the given number of entries, unless that is 0. It
-// returns when finished reports true, with the number of entries until then in m.entries.
-func (m *model) interrupt(entries int, begin func() error, finished func() bool) error {
-	store, done, stepped := m.leader().server.Store, make(chan struct{}), make(chan struct{})
-	first := store.State().Index()
-	if err := begin(); err != nil {
-		return err
-	}
-	go func() {
-		defer close(stepped)
-		if entries == 0 {
-			return
-		}
-		select {
-		case <-store.Changed(first + uint64(entries) - 1):
-			_ = store.Step(m.ctx()) // the step's result is the same without a change
-		case <-done:
-		}
-	}()
-	defer func() { close(done); <-stepped }()
-	m.title += fmt.Sprintf(" (leader change after %d entries)", entries)
-	for range 3000 {
-		if passTime(200 * time.Millisecond); finished() {
-			m.entries = int(m.state().Index() - first)
-			return nil
-		}
-	}
-	return errors.New("the step does not end")
+// modelProject is what users have made of a project or an environment. It ends when that is destroyed.
+type modelProject struct {
+	// file was last applied, and pushed last committed to repository.
+	file, pushed modelFile
+	repository   *forgetest.Project
+	protected    bool
+	// shared has all values that its shared variable has had.
+	shared []string
 }
 
-func (m *model) runInterruptedTask(entries int, step api.TaskStep) error {
-	var task *api.TaskInfo
-	err := m.interrupt(entries, func() (err error) {
-		task, err = m.client().StartTask(m.ctx(), api.StartTask{Steps: []api.TaskStep{step}})
-		return err
-	}, func() bool {
-		if now, err := m.client().Task(m.ctx(), task.ID); err == nil { // it fails during an election
-			task = now
-		}
-		return task.State != cluster.TaskRunning
-	})
-	if err == nil && task.Error != nil {
-		err = fmt.Errorf("the task of an accepted plan has failed: %v", task.Error)
+func (m *model) project(name cluster.ProjectName) *modelProject {
+	if m.projects[name] == nil {
+		m.projects[name] = &modelProject{}
+	}
+	return m.projects[name]
+}
+
+func projectOf(app *cluster.App) cluster.ProjectName {
+	return cmp.Or(app.Project, &cluster.ProjectMember{}).Name
+}
+func serviceOf(app *cluster.App) string { return cmp.Or(app.Project, &cluster.ProjectMember{}).Service }
+
+// isProtected takes the label of an app or the ID of a volume.
+func (m *model) isProtected(part string) bool { return m.homes[part] != nil && m.homes[part].protected }
+
+// protect protects the step's project, or ends its protection.
+func (m *model) protect(cluster.AppName, int) error {
+	name := m.step.place.project()
+	p := m.project(name)
+	_, err := m.client().UpdateProject(m.ctx(), name, api.UpdateProject{Protected: new(!p.protected)})
+	if m.frozen = true; err == nil {
+		p.protected = !p.protected
 	}
 	return err
 }
 
-// share sets a shared variable of shop, or of its clone if a is odd.
-func (m *model) share(a, entries int) error {
-	name, value := pick([]cluster.ProjectName{"shop", modelEnvironment}, a), fmt.Sprint("shared-", m.next())
-	before := m.state()
+// adopt adds the single app near the step's place to the project, or takes it out again.
+func (m *model) adopt(cluster.AppName, int) error {
+	root := m.step.place.root()
+	_, missing := m.populate(placesAround(root)[0])
+	app, err := m.populate(placesAround(root)[4])
+	if err = cmp.Or(missing, err); err != nil {
+		return err
+	}
+	in := api.UpdateProject{Add: []cluster.AppName{app}}
+	if m.state().LookupApp(app).Project != nil {
+		in = api.UpdateProject{Remove: app}
+	}
+	m.ask(app, "shared variable")
+	return errorOf(m.client().UpdateProject(m.ctx(), root, in))
+}
+
+// share sets a shared variable. Each app must get it in one release, and a commit that uses it may add another.
+func (m *model) share(_ cluster.AppName, n int) error {
+	name, value := m.step.place.project(), fmt.Sprintf("shared-%d-x", m.next())
+	before, p, most := m.state(), m.project(name), cluster.ReleaseVersion(1)
 	for _, app := range before.Members(name) {
 		m.ask(app.Name, "shared variable")
 	}
-	lacking := func() bool {
-		return slices.ContainsFunc(m.state().MembersInOrder(name), func(app *cluster.App) bool {
-			replicas := m.replicas(app.Name)
-			return app.Service == nil && len(replicas) > 0 && replicas[0].Env["SHARED"].Reveal() != value
-		})
+	if p.repository != nil {
+		m.askCommit(name)
+		most++
 	}
-	err := m.interrupt(entries, func() error { return m.client().ChangeProjectConfig(m.ctx(), name, assignments("SHARED="+value)) },
-		func() bool { return !lacking() && m.busy() == nil })
-	if err != nil {
+	lacks := func(app *cluster.App) bool {
+		if slices.Contains(m.state().FileKeys(app), "SHARED") && m.lastCommit(name).State != cluster.CommitDeployed {
+			return false // the value that a commit has copied into a service changes with the next one that is deployed
+		}
+		replicas := m.replicas(app.Name)
+		return app.Service == nil && len(replicas) > 0 && replicas[0].Env["SHARED"].Reveal() != value
+	}
+	if err := m.interrupt(n/2, func() error { return m.client().ChangeProjectConfig(m.ctx(), name, assignments("SHARED="+value)) },
+		func() bool { return !slices.ContainsFunc(m.state().MembersInOrder(name), lacks) && m.busy() == nil }); err != nil {
 		return err
 	}
+	p.shared = append(p.shared, value)
 	for _, app := range before.Members(name) {
-		if n := m.state().LookupApp(app.Name).Latest - app.Latest; app.Service == nil && n != 1 || app.Service != nil && n != 0 {
+		if n := cmp.Or(m.state().LookupApp(app.Name), app).Latest - app.Latest; n > most || app.Service != nil && n != 0 {
 			return fmt.Errorf("%s has got %d releases", app.Name, n)
 		}
 	}
 	return nil
 }
 
-// cloneShop replaces the clone of shop. It gets a copy of the data if a is odd.
-func (m *model) cloneShop(a, entries int) error {
-	if err := m.destroyClone(0, 0); err != nil && cluster.KindOf(err) != cluster.KindNotFound {
-		return err
+// recreateProject destroys the step's project, and keeps its volumes if n is odd. Unless it was an environment, it then
+// applies the same file again.
+func (m *model) recreateProject(_ cluster.AppName, n int) error {
+	name, root := m.step.place.project(), m.step.place.root()
+	if name != root {
+		return m.destroyWithData(name)
 	}
-	in, backedUp := api.CloneProject{From: "shop", Environment: "qa", CopyData: a%2 == 1}, map[string]string{}
-	for service, app := range m.state().Members("shop") {
-		if _, err := m.mounted(app.Name); err != nil || !in.CopyData {
-			continue
-		}
-		v, good, _, err := m.backUpAndDamage(app.Name)
-		if backedUp[service] = good; err != nil {
+	if len(m.state().Members(root+"-qa")) > 0 {
+		if err := m.prepare(func() error { return m.destroyWithData(root + "-qa") }); err != nil {
 			return err
 		}
-		if app.Service != nil { // a restore first brings its backup up to date
-			backedUp[service] = m.diskOf(v).read(v.ID)
-		}
 	}
-	plan, err := m.client().PlanClone(m.ctx(), in)
-	switch {
-	case err != nil:
-		return err
-	case len(plan.Refusals) > 0:
-		return fmt.Errorf("the plan has refusals: %+v", plan.Refusals)
-	case len(plan.Verdict.Unplaced) > 0:
-		return cluster.Conflict("unplaceable", "there is no room")
-	}
-	in.IfPlan = plan.ID
-	err = cmp.Or(m.runInterruptedTask(entries, api.TaskStep{Clone: &in}), m.settle())
-	switch {
-	case m.setupFails():
-		return m.wantClosedClone(err)
-	case err != nil:
+	f := m.project(name).file
+	if err := pick([]func(cluster.ProjectName) error{m.destroyWithData, m.destroyKeepingData}, n)(name); err != nil {
 		return err
 	}
-	return m.wantClone(backedUp)
-}
-
-// setupFails reports whether shop has the failing setup job of applyWithSetup.
-func (m *model) setupFails() bool {
-	app := m.state().Members("shop")["setup"]
-	if app == nil {
-		return false
-	}
-	r, err := m.state().Release(app.Name, app.Current)
-	return err == nil && strings.HasSuffix(strings.Join(r.Processes[cluster.ProcessMain].Command, " "), "exit 1")
-}
-
-// wantClosedClone requires that a clone has ended at its setup job without admitting visitors, and then destroys it.
-func (m *model) wantClosedClone(failure error) error {
-	if !strings.Contains(fmt.Sprint(failure), "service setup: did not succeed") {
-		return fmt.Errorf("the setup job fails, and the clone returns %v", failure)
-	}
-	if web := m.state().Members(modelEnvironment)["web"]; web == nil || !m.closed(web.Name) {
-		return fmt.Errorf("the clone's setup job has failed, but its web service is not closed: %+v", web)
-	}
-	return m.destroyClone(0, 0)
-}
-
-// wantClone requires that the clone has each service of shop in one release, with the content of its backup or none.
-func (m *model) wantClone(backedUp map[string]string) error {
-	st := m.state()
-	for service, source := range st.Members("shop") {
-		app := st.Members(modelEnvironment)[service]
-		if app == nil || app.Service == nil && (app.Latest != 1 || m.imageOf(app.Name) != m.imageOf(source.Name)) {
-			return fmt.Errorf("the clone of %s is %+v", source.Name, app)
-		}
-		if _, err := m.mounted(source.Name); err == nil {
-			if err := m.wantContent(app.Name, backedUp[service]); err != nil {
-				return err
-			}
-		}
-	}
-	if p, _ := st.Project(modelEnvironment); p.Cloning != "" || len(p.Config) > 0 {
-		return fmt.Errorf("the clone is %+v", p)
-	}
-	return nil
-}
-
-func (m *model) imageOf(name cluster.AppName) string {
-	r, _ := m.state().Release(name, cmp.Or(m.state().LookupApp(name), &cluster.App{}).Current)
-	return cmp.Or(r, &cluster.Release{}).Image.Digest
-}
-
-func (m *model) destroyClone(int, int) error {
-	st := m.state()
-	for _, app := range st.Members(modelEnvironment) {
-		m.ask(app.Name, "")
-		for v := range st.VolumesOf(app.Name) {
-			m.asked = append(m.asked, "data of "+string(v.ID))
-		}
-	}
-	if err := m.client().DestroyProject(m.ctx(), modelEnvironment, modelEnvironment, true); err != nil {
+	m.user = nil
+	if err := m.freeNames(name); err != nil {
 		return err
 	}
-	maps.DeleteFunc(m.secrets, func(key, _ string) bool { return strings.HasPrefix(key, string(modelEnvironment)+" ") })
-	return m.interrupt(0, func() error { return nil }, func() bool {
-		left, _ := m.state().Project(modelEnvironment)
-		return !slices.ContainsFunc(left.Former, func(app cluster.AppName) bool { return !m.state().NameHasOnlyBackups(app) })
+	return m.applyFile(name, f, m.confirm)
+}
+
+func (m *model) destroyKeepingData(name cluster.ProjectName) error {
+	return m.endProject(name, func() error { return m.client().DestroyProject(m.ctx(), name, name, false) })
+}
+
+func (m *model) destroyWithData(name cluster.ProjectName) error {
+	for v := range m.state().Volumes() {
+		if m.homes[string(v.ID)] == m.project(name) {
+			m.asked = append(m.asked, string(v.ID)+" data")
+		}
+	}
+	return m.endProject(name, func() error {
+		return m.interrupt(0, func() error { return m.client().DestroyProject(m.ctx(), name, name, true) },
+			func() bool { left, _ := m.state().Project(name); return len(left.Doomed) == 0 })
 	})
 }
 
-// writeInClone changes the clone's volumes. The facts then show whether any other volume has changed.
-func (m *model) writeInClone(int, int) error {
-	var err error = cluster.NotFound("project", "there is no clone")
-	for _, app := range m.state().MembersInOrder(modelEnvironment) {
-		if v, none := m.mounted(app.Name); none == nil {
-			_, err = m.write(v), nil
-		}
+func (m *model) endProject(name cluster.ProjectName, destroy func() error) error {
+	for _, app := range m.state().Members(name) {
+		m.ask(app.Name, "")
 	}
-	return err
-}
-
-// promoteClone deploys new code to the clone's web service, and promotes the clone to shop.
-func (m *model) promoteClone(_, entries int) error {
-	before := m.state()
-	from, to := before.Members(modelEnvironment)["web"], before.Members("shop")["web"]
-	if from == nil || to == nil {
-		return cluster.NotFound("project", "a project has no web service")
-	}
-	if err := cmp.Or(m.deploy(from.Name, 0), m.settle()); err != nil {
+	if err := destroy(); err != nil {
 		return err
 	}
-	in := api.PromoteProject{From: modelEnvironment, To: "shop"}
-	plan, err := m.client().PlanPromotion(m.ctx(), in)
-	if err != nil {
-		return err
-	}
-	in.Releases = plan.Releases()
-	if err := m.runInterruptedTask(entries, api.TaskStep{PromoteProject: &in}); err != nil {
-		return err
-	}
-	for service, app := range before.Members("shop") {
-		_, planned := in.Releases[service]
-		if n := m.state().LookupApp(app.Name).Latest - app.Latest; planned && n != 1 || !planned && n != 0 {
-			return fmt.Errorf("%s has got %d releases, and the plan is %v", app.Name, n, in.Releases)
-		}
-	}
-	if m.imageOf(to.Name) != m.imageOf(from.Name) {
-		return fmt.Errorf("%s does not run the promoted image", to.Name)
-	}
+	maps.DeleteFunc(m.secrets, func(key, _ string) bool { return strings.HasPrefix(key, string(name)+" ") })
+	m.checkpoint()
+	delete(m.projects, name)
 	return nil
 }
 
-// observeProjects records the shared variable of each service. It requires that no database has it, and that the clone
-// shares no secret, volume or link target with an app outside it.
-func (m *model) observeProjects() error {
+// freeNames destroys what keeps a project from being created again: a database that an upgrade has replaced, and for an
+// environment the volumes of its predecessor.
+func (m *model) freeNames(name cluster.ProjectName) (err error) {
+	st := m.state()
+	if len(st.Members(name)) > 0 {
+		return nil
+	}
+	return m.prepare(func() error {
+		if db := cluster.AppName(name + "-db"); st.LookupApp(db) != nil {
+			err = cmp.Or(m.destroy(db, 0), m.settle())
+		}
+		left, _ := st.Project(name)
+		for v := range m.state().Volumes() {
+			if name != m.step.place.root() && (slices.Contains(left.Former, v.App) || strings.HasPrefix(string(v.App), string(name))) &&
+				m.label(v.App) == "" && !v.Destroyed {
+				m.asked = append(m.asked, string(v.ID)+" data")
+				err = cmp.Or(err, m.client().DestroyVolume(m.ctx(), v.App, v.Name, v.Name))
+			}
+		}
+		return err
+	})
+}
+
+// environmentOf returns the environment or review app to which an app belongs, or "" for production.
+func (m *model) environmentOf(app *cluster.App) string {
+	if app.Successor != "" && m.state().AppWithID(app.Successor) != nil {
+		return m.environmentOf(m.state().AppWithID(app.Successor))
+	}
+	if p, _ := m.state().Project(projectOf(app)); p.Parent != "" {
+		return string(p.Name)
+	} else if app.Child != nil {
+		return "a review of " + string(m.state().RootOf(app).Name)
+	}
+	return ""
+}
+
+// observeProjects records the shared variable of each service, which must be one that its own project was given. It requires
+// that environments share no secret and no volume, and are linked only on request.
+func (m *model) observeProjects(before map[string]string) error {
+	var errs []error
 	st, holders := m.state(), map[string]*cluster.App{}
 	for app := range st.Apps() {
-		for _, replica := range m.replicas(app.Name) {
-			if value := replica.Env["SHARED"].Reveal(); value != "" && (app.Service != nil || app.Project == nil) {
-				return fmt.Errorf("%s has a shared variable", app.Name)
-			} else if app.Project != nil {
-				m.facts[m.label(app.Name)+" shared variable"] = value
-			}
-			held := []string{"app " + string(app.Name)}
-			for key, value := range replica.Env {
-				if u, err := url.Parse(value.Reveal()); err == nil && u.User != nil {
-					password, _ := u.User.Password()
-					held = append(held, password)
-				} else if strings.HasPrefix(key, "GENERATED_") || key == "SHARED" || key == "MARKER" {
-					held = append(held, value.Reveal())
+		label := m.label(app.Name)
+		m.recordHome(app)
+		for _, l := range app.Links {
+			if key := label + " link to " + m.label(l.To); m.environmentOf(app) != m.environmentOf(st.LookupApp(l.To)) {
+				if m.recordOptional(key, "crosses"); before[key] == "" && !m.allows(app.Name, toCross) {
+					errs = append(errs, fmt.Errorf("%s was linked to %s, in another environment", app.Name, l.To))
 				}
 			}
-			for _, mount := range replica.Mounts {
-				held = append(held, "volume "+string(mount.Volume))
+		}
+		for _, replica := range m.replicas(app.Name) {
+			value := replica.Env["SHARED"].Reveal()
+			if value != "" && (app.Service != nil || serviceOf(app) != "" && !app.Project.Adopted && !slices.Contains(m.homes[label].shared, value)) {
+				errs = append(errs, fmt.Errorf("%s has the shared variable %s, which is not meant for it", app.Name, value))
 			}
-			for _, l := range replica.Links {
-				held = append(held, "app "+string(l.To))
+			if !st.Temporary(app) {
+				m.facts[label+" shared variable"] = value
 			}
-			for _, thing := range held {
-				if other := holders[thing]; other != nil && inClone(other) != inClone(app) {
-					return fmt.Errorf("%s and %s share %s", app.Name, other.Name, thing)
+			for _, thing := range m.belongings(replica) {
+				if other := holders[thing]; other != nil && m.environmentOf(other) != m.environmentOf(app) {
+					errs = append(errs, fmt.Errorf("%s and %s share %s", app.Name, other.Name, thing))
 				}
 				holders[thing] = app
 			}
 		}
 	}
-	return nil
+	return errors.Join(errs...)
 }
 
-func inClone(app *cluster.App) bool {
-	return app.Project != nil && app.Project.Name == modelEnvironment
-}
-
-// Each operation is repeated with a leader change after its first entry in the log, after its second, and so on.
-func TestModelProjectsSurviveALeaderChangeAfterEachEntry(t *testing.T) {
-	for name, c := range map[string]struct{ before, each []modelStep }{
-		"clone":    {each: []modelStep{{"clone", 1, 0}}},
-		"promote":  {before: []modelStep{{"clone", 0, 0}}, each: []modelStep{{"promote the clone", 0, 0}}},
-		"share":    {before: []modelStep{{"clone", 0, 0}}, each: []modelStep{{"share a variable", 0, 0}}},
-		"commit":   {before: []modelStep{{"push a commit", 0, 0}}, each: []modelStep{{"push a commit", 1, 0}}},
-		"rehearse": {before: []modelStep{{"deploy", 0, 0}}, each: []modelStep{{"rehearse in a task", 0, 0}}},
-		"approve":  {each: []modelStep{{"push a commit", 0, 0}, {"push a removal", 0, 0}, {"approve the commit", 0, 0}}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			repository := newModelRepository(t)
-			inBubble(t, func(t *testing.T) {
-				m := newModel(t)
-				m.repository = repository
-				run := func(steps []modelStep) {
-					for _, s := range steps {
-						if err := m.run(s); err != nil || strings.Contains(m.title, refusedMark) {
-							t.Fatalf("%s: %v", m.title, err)
-						}
-					}
-				}
-				run(slices.Concat(c.before, c.each))
-				total := m.entries
-				for entries := 1; entries <= total; entries++ {
-					c.each[len(c.each)-1].b = entries
-					run(c.each)
-				}
-				t.Logf("%d leader changes", total)
-			})
-		})
+// recordHome records the project of an app and of its volumes, and the roles that users have in the app through it.
+func (m *model) recordHome(app *cluster.App) {
+	label := m.label(app.Name)
+	if m.homes[label] = nil; app.Project != nil {
+		m.homes[label] = m.project(app.Project.Name)
 	}
+	for v := range m.state().VolumesOf(app.Name) {
+		m.homes[string(v.ID)] = m.homes[label]
+	}
+	p, _ := m.state().Project(projectOf(app))
+	for _, u := range m.users {
+		if u.joined[m.homes[label]] || u.joined[m.projects[p.Parent]] {
+			u.granted[label] = true
+		}
+	}
+}
+
+// belongings returns the secrets and volumes of a replica.
+func (m *model) belongings(replica mesh.Assignment) (all []string) {
+	for key, value := range replica.Env {
+		if strings.HasPrefix(key, "GENERATED_") || key == "SHARED" || key == "MARKER" {
+			all = append(all, value.Reveal())
+		}
+	}
+	for _, file := range replica.Files {
+		if strings.Contains(string(file.Content), "password-of-") {
+			all = append(all, string(file.Content))
+		}
+	}
+	for _, mount := range replica.Mounts {
+		all = append(append(all, "volume "+string(mount.Volume)), m.programs.loginsOf(mount.Volume)...)
+	}
+	return all
 }

@@ -30,13 +30,13 @@ func (m *model) rehearse(app cluster.AppName, n int) error {
 }
 
 // rehearseInTask rehearses an image with a leader change, unless a rehearsal without one is refused.
-func (m *model) rehearseInTask(app cluster.AppName, entries int) error {
+func (m *model) rehearseInTask(app cluster.AppName, n int) error {
 	in := api.DeployImage{Image: "web:9", Rehearse: api.RehearseIsolated}
 	if err := m.leavesNothing(app, func() error { return errorOf(m.client().DeployImage(m.ctx(), app, in, nil)) }); err != nil {
 		return err
 	}
 	since := m.state().Index()
-	err := m.leavesNothing(app, func() error { return m.runInterruptedTask(entries, api.TaskStep{App: app, Image: &in}) })
+	err := m.leavesNothing(app, func() error { return m.runTask(n/2, api.TaskStep{App: app, Image: &in}) })
 	for e := range m.state().EventsSince(since) {
 		if e.Action == "rehearsal.passed" {
 			return err

@@ -13,7 +13,7 @@ import (
 )
 
 func (m *model) buildSettings(app cluster.AppName) cluster.BuildSettings {
-	return cmp.Or(m.leader().server.Store.State().LookupApp(app), &cluster.App{}).OwnBuildSettings()
+	return cmp.Or(m.state().LookupApp(app), &cluster.App{}).OwnBuildSettings()
 }
 
 func (m *model) wantBuildSettings(app cluster.AppName, want cluster.BuildSettings) error {
@@ -31,19 +31,31 @@ func (m *model) setBuildSettings(app cluster.AppName, n int) error {
 	}
 	m.ask(app, "build settings")
 	change := api.BuildChange{StartCommand: &b.StartCommand, BuildCommand: &b.BuildCommand, Dockerfile: &b.Dockerfile}
-	return cmp.Or(errorOf(m.client().UpdateApp(m.ctx(), app, api.UpdateApp{Build: &change})), m.wantBuildSettings(app, b))
+	return m.wantNewBuildSettings(app, b, errorOf(m.client().UpdateApp(m.ctx(), app, api.UpdateApp{Build: &change})))
 }
 
 func (m *model) deployWithBuildCommand(app cluster.AppName, n int) error {
-	want := m.buildSettings(app)
+	want, files := m.buildSettings(app), procfile(fmt.Sprintln("web: ok", m.next()))
 	want.BuildCommand = fmt.Sprint("make ", n)
 	m.ask(app, "build settings")
-	return cmp.Or(m.deployWith(app, api.DeploySettings{BuildChange: api.BuildChange{BuildCommand: &want.BuildCommand}}),
-		m.wantBuildSettings(app, want))
+	in := api.DeploySettings{BuildChange: api.BuildChange{BuildCommand: &want.BuildCommand}}
+	return m.wantNewBuildSettings(app, want, m.deployWith(app, files, in))
+}
+
+// wantNewBuildSettings judges the result of a change. A Compose service has the settings of its file, so there the
+// operation succeeds if the server refuses it for that reason.
+func (m *model) wantNewBuildSettings(app cluster.AppName, want cluster.BuildSettings, result error) error {
+	if m.state().LookupApp(app).Project != nil && isRefusal(result) && strings.Contains(result.Error(), "Compose service") &&
+		m.user.has(cluster.RoleDeveloper, m.label(app)) {
+		m.intent = intent{frozen: true}
+		return nil
+	}
+	return cmp.Or(result, m.wantBuildSettings(app, want))
 }
 
 // build deploys source code, and requires that the builder gets the build command that the app shows afterwards.
 func (m *model) build(app cluster.AppName, in api.DeploySource) error {
+	m.askDeployment(app)
 	var ran string
 	_, err := m.client().DeploySource(m.ctx(), app, in, func(p api.Progress) {
 		if command, found := strings.CutPrefix(p.Text, "build command: "); found {
@@ -56,15 +68,14 @@ func (m *model) build(app cluster.AppName, in api.DeploySource) error {
 	return err
 }
 
-func (m *model) setBackupDays(a, _ int) error {
-	return m.setSetting(setting.BackupDays, fmt.Sprint(1+a))
-}
-
-// setBackupTime moves the daily backups to the next minute, and requires that blog gets one if it has a schedule.
-func (m *model) setBackupTime(int, int) error {
-	app, due := m.names[0], time.Now().UTC().Add(time.Minute).Truncate(time.Minute)
+// setBackupTime moves the daily backups to the next minute, and requires that an app gets one if it has a schedule.
+func (m *model) setBackupTime(app cluster.AppName, _ int) error {
+	due := time.Now().UTC().Add(time.Minute).Truncate(time.Minute)
 	v, err := m.mounted(app)
-	if err := cmp.Or(err, m.setSetting(setting.BackupTime, due.Format("15:04"))); err != nil {
+	if err == nil {
+		err = m.setSetting(setting.BackupTime, due.Format("15:04"))
+	}
+	if err != nil {
 		return err
 	}
 	passTime(time.Until(due) + 15*time.Second) // the schedule is checked every 10 s
@@ -77,26 +88,13 @@ func (m *model) setBackupTime(int, int) error {
 	return err
 }
 
-// observeBackups records all full backups, including those of destroyed apps. A sequence lasts less than a day, so no
-// retention may delete one.
-func (m *model) observeBackups() error {
-	owners := map[cluster.AppName]bool{}
-	for x := range m.leader().server.Store.State().Archives() {
-		owners[x.App] = true
-	}
-	for app := range owners {
-		archives, err := m.client().Archives(m.ctx(), app)
-		if err != nil {
-			return err
-		}
-		for _, x := range archives {
-			for _, at := range x.Full {
-				m.facts[fmt.Sprintf("backup of %s in archive %s", at.UTC(), x.ID)] = keptBackup
-			}
-		}
-	}
-	return nil
+func (m *model) changeSetting(_ cluster.AppName, n int) error {
+	format := pick([]string{"acme-email=ops%d@example.com", "trust-proxy=192.0.2.%d", "build-time=1%dm", setting.BackupDays + "=%d"}, n)
+	name, value, _ := strings.Cut(fmt.Sprintf(format, 1+n%11), "=")
+	return m.setSetting(name, value)
 }
 
-// keptBackup is the value of a backup's fact. A schedule can add one during any step.
-const keptBackup = "can be restored"
+func (m *model) setSetting(name, value string) error {
+	m.asked = append(m.asked, "setting "+name)
+	return errorOf(m.client().ChangeSettings(m.ctx(), api.ChangeSettings{Set: map[string]cluster.Redacted{name: cluster.Redacted(value)}}))
+}

@@ -2,103 +2,104 @@ package server
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"testing"
 
 	"paas/api"
 	"paas/cluster"
 	"paas/server/forge/forgetest"
 )
 
-// newModelRepository returns the repository of the project site. It must be called outside a bubble, whose time would
-// stand still while the Git server listens.
-func newModelRepository(t *testing.T) *forgetest.Project {
-	return forgetest.New(t, cluster.ForgeNone).Project("team/site")
+func (m *model) lastCommit(name cluster.ProjectName) cluster.SourceCommit {
+	return *cmp.Or(cmp.Or(m.state().SourceOf(cluster.Unit{Project: name}), &cluster.Source{}).Last, &cluster.SourceCommit{})
 }
 
-const (
-	siteWeb    = "services:\n  web: {build: web, mem_limit: 32m, ports: [3000]}\n"
-	siteWorker = "  worker: {build: worker, mem_limit: 32m, volumes: ['files:/files']}\n"
-)
-
-func (m *model) lastCommit() cluster.SourceCommit {
-	return *cmp.Or(cmp.Or(m.state().SourceOf(cluster.Unit{Project: "site"}), &cluster.Source{}).Last, &cluster.SourceCommit{})
-}
-
-// commit pushes files, and requires a state of the commit and the number of new releases of each service.
-func (m *model) commit(entries int, files forgetest.Files, want cluster.CommitState, releases map[string]cluster.ReleaseVersion) error {
-	before, commit := m.state(), m.repository.Commit("main", files)
-	err := m.interrupt(entries, func() error {
-		if before.SourceOf(cluster.Unit{Project: "site"}) != nil {
-			return errorOf(m.client().CheckProjectSource(m.ctx(), "site"))
-		}
-		access := api.RepositoryAccess{URL: m.repository.URL, Token: forgetest.Token}
-		return errorOf(m.client().SetProjectSource(m.ctx(), "site", api.SourceSettings{RepositoryAccess: access}))
-	}, func() bool {
-		last := m.lastCommit()
-		return last.Commit == commit && (last.State.Ended() || last.State == cluster.CommitHeld)
-	})
-	if last := m.lastCommit(); err != nil || last.State != want {
-		return cmp.Or(err, fmt.Errorf("the commit is %s, want %s: %s", last.State, want, last.Reason))
+// askCommit allows what a commit may do without approval.
+func (m *model) askCommit(name cluster.ProjectName) {
+	m.askFile(name)
+	if web := m.state().Members(name)["web"]; web != nil {
+		m.ask(web.Name, "visitors") // its setup job may succeed
 	}
-	for _, service := range []string{"web", "worker"} {
-		old, now := cmp.Or(before.Members("site")[service], &cluster.App{}), cmp.Or(m.state().Members("site")[service], &cluster.App{})
-		if now.Latest-old.Latest != releases[service] {
-			return fmt.Errorf("%s has gone from %s to %s, want %d releases", service, old.Latest, now.Latest, releases[service])
+}
+
+// commit pushes files to the repository of a project, and connects that if necessary. It waits for the result.
+func (m *model) commit(name cluster.ProjectName, files forgetest.Files, entries int) (cluster.SourceCommit, error) {
+	p := m.project(name)
+	notify := func() error { return errorOf(m.client().CheckProjectSource(m.ctx(), name)) }
+	if p.repository == nil {
+		p.repository = m.forge.Project(fmt.Sprint("team/code", m.next()))
+		in := api.SourceSettings{RepositoryAccess: api.RepositoryAccess{URL: p.repository.URL, Token: forgetest.Token}}
+		notify = func() error { return errorOf(m.client().SetProjectSource(m.ctx(), name, in)) }
+	}
+	files["compose.yaml"] += fmt.Sprintln("#", m.next())
+	commit := p.repository.Commit("main", files)
+	err := m.interrupt(entries, notify, func() bool { return m.lastCommit(name).Commit == commit && m.busy() == nil })
+	return m.lastCommit(name), err
+}
+
+// push commits a file. That makes at most one release of each service, and changes nothing if it is held.
+func (m *model) push(name cluster.ProjectName, f modelFile, entries int) error {
+	files, p := m.render(name, f), m.project(name)
+	before := m.state()
+	p.pushed = f
+	m.askCommit(name)
+	return m.wantMigrated(name, func() error {
+		last, err := m.commit(name, files, entries)
+		for _, app := range before.Members(name) {
+			if now := cmp.Or(m.state().LookupApp(app.Name), app); now.Latest > app.Latest+1 && !m.migrationFailed() {
+				return fmt.Errorf("%s has gone from %s to %s", app.Name, app.Latest, now.Latest)
+			}
 		}
+		return cmp.Or(err, m.resultOf(p, last))
+	})
+}
+
+// resultOf returns a refusal unless a commit was deployed.
+func (m *model) resultOf(p *modelProject, c cluster.SourceCommit) error {
+	if c.State == cluster.CommitDeployed || m.migrationFailed() {
+		p.file = p.pushed
+	}
+	if c.State != cluster.CommitDeployed {
+		return cluster.Conflict("source", "the commit is %s: %s", c.State, c.Reason)
 	}
 	return nil
 }
 
-// pushCommit changes the code of web, and that of worker too if a is odd. It also restores the Compose file.
-func (m *model) pushCommit(a, entries int) error {
-	files := forgetest.Files{"compose.yaml": siteWeb + siteWorker}
-	releases := map[string]cluster.ReleaseVersion{}
-	for _, service := range []string{"web", "worker"} {
-		if service == "web" || a%2 == 1 || m.state().Members("site")[service] == nil {
-			files[service+"/Dockerfile"], files[service+"/Procfile"] = "FROM base", fmt.Sprint("web: ok ", m.next())
-			releases[service] = 1
-		}
-	}
-	if st := m.state(); st.LookupApp("site-worker") == nil && st.HasData("site-worker") { // the new service would get that data
-		return cmp.Or(m.commit(0, files, cluster.CommitHeld, nil), m.approve(entries))
-	}
-	return m.commit(entries, files, cluster.CommitDeployed, releases)
+func (m *model) pushCommit(_ cluster.AppName, n int) error {
+	name := m.step.place.project()
+	return m.push(name, m.project(name).file.edited(m.step), n/2)
 }
 
-func (m *model) pushBrokenCommit(_, entries int) error {
-	return m.commit(entries, forgetest.Files{"compose.yaml": fmt.Sprint("services: [", m.next())}, cluster.CommitFailed, nil)
-}
-
-// pushRemoval takes worker out of the file, which must wait and change nothing.
-func (m *model) pushRemoval(_, entries int) error {
-	if m.state().Members("site")["worker"] == nil {
-		return cluster.NotFound("app", "there is no worker")
-	}
+func (m *model) pushBrokenCommit(_ cluster.AppName, n int) error {
 	m.frozen = true
-	return m.commit(entries, forgetest.Files{"compose.yaml": fmt.Sprint(siteWeb, "# ", m.next())}, cluster.CommitHeld, nil)
-}
-
-// approveCommit lets the removal of worker proceed. The facts show that its volume is kept.
-func (m *model) approveCommit(_, entries int) error {
-	m.ask("site-worker", "")
-	err := m.approve(entries)
-	if err == nil && m.state().LookupApp("site-worker") != nil {
-		return errors.New("the approved commit has not removed worker")
+	last, err := m.commit(m.step.place.project(), forgetest.Files{"compose.yaml": "services: [\n"}, n%12)
+	if err == nil && last.State != cluster.CommitFailed {
+		return fmt.Errorf("the broken commit is %s", last.State)
 	}
 	return err
 }
 
-func (m *model) approve(entries int) error {
-	held, err := m.client().HeldCommit(m.ctx(), "site")
+// approveCommit approves the commit that waits. If there is none, it first pushes one that removes the service store.
+func (m *model) approveCommit(_ cluster.AppName, n int) error {
+	name := m.step.place.project()
+	if m.lastCommit(name).State != cluster.CommitHeld {
+		if _, err := m.populate(modelPlace(name + "/store")); err != nil {
+			return err
+		}
+		if err := m.prepare(func() error { return m.push(name, m.project(name).file.edited(m.step).with("no-store"), 0) }); !isRefusal(err) {
+			return fmt.Errorf("the removal of a service returns %v", err)
+		}
+	}
+	held, err := m.client().HeldCommit(m.ctx(), name)
 	if err != nil {
 		return err
 	}
-	err = m.interrupt(entries, func() error { return m.client().ApproveCommit(m.ctx(), "site", api.ApproveCommit{ID: held.ID}) },
-		func() bool { return m.lastCommit().State.Ended() && m.busy() == nil })
-	if last := m.lastCommit(); err == nil && last.State != cluster.CommitDeployed {
-		return fmt.Errorf("the approved commit is %s: %s", last.State, last.Reason)
-	}
-	return err
+	m.askPlan(held.Plan)
+	m.confirm(held.Plan.Moves)
+	return m.wantMigrated(name, func() error {
+		if err := m.interrupt(n/2, func() error { return m.client().ApproveCommit(m.ctx(), name, api.ApproveCommit{ID: held.ID}) },
+			func() bool { return m.busy() == nil }); err != nil {
+			return err
+		}
+		return m.resultOf(m.project(name), m.lastCommit(name))
+	})
 }

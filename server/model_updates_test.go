@@ -6,11 +6,9 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"sync"
-	"testing"
 	"time"
 
 	"paas/api"
@@ -78,29 +76,6 @@ func (m *model) imageStatus(app cluster.AppName) *api.ImageStatus {
 	return cmp.Or(s, &api.ImageStatus{})
 }
 
-func (m *model) webService() cluster.AppName {
-	return cmp.Or(m.leader().server.Store.State().Members("shop")["web"], &cluster.App{Name: "shop-web"}).Name
-}
-
-// applyWithUpdates applies a file that always has web:1.0.0. It must keep what updates have made of that.
-func (m *model) applyWithUpdates(a, _ int) error {
-	services := modelServices(a, 0)
-	services[0] = strings.Replace(services[0], `"web:0"`, `"web:1.0.0", pull_policy: always, x-paas: {updates: patch}`, 1)
-	before := m.imageStatus(m.webService()).Image
-	m.ask(m.webService(), "update policy")
-	if err := m.applyServices(services, m.confirm); err != nil {
-		return err
-	}
-	want := "web:1.0.0"
-	if v, _ := cluster.ParseImageVersion(before); len(v.Numbers) == 3 && v.Numbers[2]%2 == 0 {
-		want = before
-	}
-	if s := m.imageStatus(m.webService()); s.Image != want || s.Policy != cluster.UpdatesPatch {
-		return fmt.Errorf("the service has %s with the policy %s, want %s with patch", s.Image, s.Policy, want)
-	}
-	return errorOf(m.client().SetUpdatePolicy(m.ctx(), m.webService(), cluster.UpdateSettings{Schedule: closedWindow}))
-}
-
 func (m *model) setUpdatePolicy(app cluster.AppName, n int) error {
 	m.ask(app, "update policy")
 	in := cluster.UpdateSettings{Policy: pick(cluster.UpdatePolicies(), n), Schedule: closedWindow}
@@ -109,6 +84,11 @@ func (m *model) setUpdatePolicy(app cluster.AppName, n int) error {
 }
 
 func (m *model) checkImage(app cluster.AppName, _ int) error {
+	if m.current(app).Prebuilt == "" {
+		if err := m.prepare(func() error { return m.followPatches(app) }); err != nil {
+			return err
+		}
+	}
 	m.frozen = true
 	return errorOf(m.client().CheckImage(m.ctx(), app))
 }
@@ -118,34 +98,81 @@ const (
 	goodPatch = iota
 	crashingPatch
 	patchWithoutBackup
+	patchWithOtherVolume
 	patchKinds
 )
 
-// openWindow publishes a patch of the kind a, and lets one window of the project's web service pass. Unless b is 0, the leader
-// changes after b-1 further changes of the state, counted from the start of the update.
-func (m *model) openWindow(a, b int) error {
-	app, kind, registry := m.webService(), a%patchKinds, m.leader().registry
-	before := m.imageStatus(app)
-	if before.Policy != cluster.UpdatesPatch || before.Held != "" {
-		return cluster.Conflict("updates", "the service follows no patches")
+// followPatches gives an app a third-party image with the policy patch.
+func (m *model) followPatches(app cluster.AppName) (err error) {
+	if name := m.step.place.project(); name != "" {
+		err = m.applyFile(name, m.project(name).file.with("updates-"+m.step.place.service()), m.confirm)
+	} else {
+		m.ask(app, "image", "update policy", toOpen, toRegress)
+		_, err = m.client().DeployImage(m.ctx(), app, api.DeployImage{Image: "web:1.0.0"}, nil)
 	}
-	patch := 2*m.next() + kind%2
-	registry.with(func() { registry.patches = append(registry.patches, patch) })
+	if err != nil {
+		return err
+	}
+	in := cluster.UpdateSettings{Schedule: closedWindow}
+	if m.imageStatus(app).Policy != cluster.UpdatesPatch {
+		in.Policy = cluster.UpdatesPatch
+	}
+	return errorOf(m.client().SetUpdatePolicy(m.ctx(), app, in))
+}
+
+// openWindow publishes a patch, and lets one window of an app pass. The last digit of n in base 2*patchKinds chooses the kind
+// of patch and of leader change, and the rest is the argument steps of passWindow.
+func (m *model) openWindow(app cluster.AppName, n int) error {
+	if s := m.imageStatus(app); s.Policy != cluster.UpdatesPatch || !strings.HasPrefix(s.Image, "web:1.0.") {
+		if err := m.prepare(func() error { return m.followPatches(app) }); err != nil {
+			return err
+		}
+	}
+	before, kind := m.imageStatus(app), n%patchKinds
+	if before.Held != "" {
+		return cluster.Conflict("updates", "updates are on hold: %s", before.Held)
+	}
+	if errorOf(m.mounted(app)) != nil && kind != crashingPatch {
+		kind = goodPatch
+	}
+	var declared []string
+	if m.programs.with(func() { declared = m.programs.volumes[before.Image] }); kind == patchWithOtherVolume && declared == nil {
+		if err := m.prepare(func() error { return m.openWindow(app, goodPatch) }); err != nil {
+			return err
+		}
+	}
+	return m.update(app, kind, n)
+}
+
+// update publishes a patch of a kind, and requires its result. The image declares the app's mount as a VOLUME.
+func (m *model) update(app cluster.AppName, kind, n int) error {
+	patch, registry := 2*m.next(), m.leader().registry
 	image := fmt.Sprint("web:1.0.", patch)
+	registry.with(func() { registry.patches = []int{patch} })
 	m.title += " " + image
-	m.ask(app, "updates")
-	m.breakBackups(kind == patchWithoutBackup)
-	defer m.breakBackups(false)
-	if err := m.passWindow(app, b, pick([]func(*host){stepDown, restartHost}, a/patchKinds)); err != nil {
+	if v, err := m.mounted(app); err == nil {
+		m.programs.with(func() { m.programs.volumes[image] = []string{v.Path} })
+	}
+	switch m.ask(app, "updates"); kind {
+	case goodPatch:
+		m.ask(app, "image")
+	case crashingPatch:
+		defer m.crashNextRelease(app)()
+	case patchWithoutBackup:
+		m.breakBackups(true)
+		defer m.breakBackups(false)
+	case patchWithOtherVolume:
+		m.frozen = true
+		m.programs.with(func() { m.programs.volumes[image] = []string{"/var/lib/data"} })
+	}
+	steps := n / (2 * patchKinds) * min(1, len(m.servers)-1)
+	if err := m.passWindow(app, steps, pick([]func(*host){stepDown, restartHost}, n/patchKinds)); err != nil || m.frozen {
 		return err
 	}
 	after := m.imageStatus(app)
-	phase, running := pick([]cluster.UpdatePhase{cluster.UpdateSucceeded, cluster.UpdateFailed, cluster.UpdateSkipped}, kind), before.Image
-	if kind == goodPatch {
-		running = image
-	}
-	if x := cmp.Or(after.Last, &cluster.ImageUpdate{}); after.Image != running || x.Phase != phase || x.To.Name != image {
-		return fmt.Errorf("the service has %s after the update %+v, want %s and %s", after.Image, x, running, phase)
+	phase := pick([]cluster.UpdatePhase{cluster.UpdateSucceeded, cluster.UpdateFailed, cluster.UpdateSkipped}, kind)
+	if x := cmp.Or(after.Last, &cluster.ImageUpdate{}); (after.Image == image) != (kind == goodPatch) || x.Phase != phase || x.To.Name != image {
+		return fmt.Errorf("the service has %s after the update %+v, want %s", after.Image, x, phase)
 	}
 	return m.checkBackedUp(app, after.Last)
 }
@@ -159,7 +186,8 @@ func (m *model) breakBackups(broken bool) {
 	}
 }
 
-// passWindow opens one window of an app, and waits for its update. See openWindow for steps.
+// passWindow opens one window of an app, and waits for its update. Unless steps is 0, the leader changes after steps-1
+// further changes of the state, counted from the start of the update.
 func (m *model) passWindow(app cluster.AppName, steps int, endTerm func(*host)) error {
 	opens := time.Now().UTC().Add(time.Minute + time.Second).Truncate(time.Minute)
 	schedule := func(text string) error {
@@ -186,7 +214,7 @@ func (m *model) passWindow(app cluster.AppName, steps int, endTerm func(*host)) 
 		endTerm(leader)
 		passTime(5 * steadyLead)
 	}
-	for m.leader().server.Store.State().LookupApp(app).OwnUpdates().Last.Active() {
+	for m.state().LookupApp(app).OwnUpdates().Last.Active() {
 		if passTime(time.Second); ctx.Err() != nil {
 			return errors.New("the update does not end")
 		}
@@ -196,7 +224,7 @@ func (m *model) passWindow(app cluster.AppName, steps int, endTerm func(*host)) 
 
 // checkBackedUp requires that an update has a release only after a backup of the app's volumes and linked databases.
 func (m *model) checkBackedUp(name cluster.AppName, x *cluster.ImageUpdate) error {
-	st := m.leader().server.Store.State()
+	st := m.state()
 	r, err := st.Release(name, x.After+1)
 	if (err != nil) != (x.Phase == cluster.UpdateSkipped) || st.LookupApp(name).Latest > x.After+1 {
 		return fmt.Errorf("the update %+v has the wrong releases; the latest is %s", x, st.LookupApp(name).Latest)
@@ -210,7 +238,7 @@ func (m *model) checkBackedUp(name cluster.AppName, x *cluster.ImageUpdate) erro
 		}
 	}
 	recent := func(at time.Time) bool {
-		return !at.Before(x.StartedAt.Truncate(time.Second)) && !at.After(r.CreatedAt)
+		return !at.Before(x.StartedAt.Truncate(time.Second)) && !at.After(r.CreatedAt.Add(logLead))
 	}
 	for _, owner := range owners {
 		archives, err := m.client().Archives(m.ctx(), owner)
@@ -227,7 +255,7 @@ func (m *model) checkBackedUp(name cluster.AppName, x *cluster.ImageUpdate) erro
 // observeUpdates records each app's policy and latest update. No image may be released by two updates, and none may be a new
 // major version.
 func (m *model) observeUpdates() error {
-	st := m.leader().server.Store.State()
+	st := m.state()
 	for app := range st.Apps() {
 		u, label := app.OwnUpdates(), m.label(app.Name)
 		if st.Temporary(app) {
@@ -249,24 +277,4 @@ func (m *model) observeUpdates() error {
 		}
 	}
 	return nil
-}
-
-// TestModelUpdatesSurviveLeaderChanges interrupts an update after each of its changes of the state. With MODEL_SEEDS, each
-// kind of update meets each kind of leader change at each point.
-func TestModelUpdatesSurviveLeaderChanges(t *testing.T) {
-	rounds := 1
-	if os.Getenv("MODEL_SEEDS") != "" {
-		rounds = 4
-	}
-	for round := range rounds {
-		steps := []modelStep{{"apply with updates", 0, 0}, {"open a window", patchWithoutBackup + round%2*patchKinds, 1 + round%2}}
-		for at := 1; at <= 14; at++ {
-			kind := pick([]int{goodPatch, crashingPatch, goodPatch + patchKinds, crashingPatch + patchKinds}, at+round)
-			steps = append(steps, modelStep{"open a window", kind, at})
-		}
-		story, err := runModel(t, append(steps, modelStep{"apply with updates", 0, 0}))
-		if text := strings.Join(story, "\n  "); err != nil || strings.Contains(text, refusedMark) {
-			t.Errorf("%v\nafter:\n  %s", err, text)
-		}
-	}
 }

@@ -11,9 +11,12 @@ import (
 	"paas/cluster"
 )
 
-// observeWhatIf asks about the loss of a node after each step. The other facts show that this changes nothing.
+// observeWhatIf asks about the loss of a node, if there are several. The other facts show that this changes nothing.
 func (m *model) observeWhatIf() error {
-	st := m.leader().server.Store.State()
+	if len(m.servers) == 1 || m.users == nil {
+		return nil
+	}
+	st := m.state()
 	lost := pick(m.servers, int(st.Index())).server.Node().ID
 	w, err := m.client().WhatIf(m.ctx(), api.WhatIfQuery{Lose: []string{"node=" + string(lost)}})
 	if err != nil {
@@ -27,7 +30,7 @@ func (m *model) observeWhatIf() error {
 	for _, x := range slices.Concat(l.Apps, l.Databases) {
 		effects[x.Name] = x.Effect
 	}
-	errs := []error{m.checkWhatIfOf(pick(m.users, int(st.Index())))}
+	errs := []error{m.checkWhatIfOf(pick(m.people(), int(st.Index())))}
 	for app := range st.Apps() {
 		errs = append(errs, m.checkEffect(app, lost, effects))
 	}
@@ -36,7 +39,7 @@ func (m *model) observeWhatIf() error {
 
 // checkEffect compares a prediction with the replicas, mounts and links that the nodes have.
 func (m *model) checkEffect(app *cluster.App, lost cluster.NodeID, effects map[cluster.AppName]api.LossEffect) error {
-	st, effect := m.leader().server.Store.State(), effects[app.Name]
+	st, effect := m.state(), effects[app.Name]
 	hit, stops := false, false
 	for _, r := range m.replicas(app.Name) {
 		if a, err := st.Allocation(r.ID); err == nil && a.Node == lost && !a.Finished() {
@@ -72,7 +75,7 @@ func TestANewVolumeFiresAnAlertThatOutlastsTheLeader(t *testing.T) {
 			h.agent.disk.with(func() { h.agent.disk.dump = "empty" })
 		}
 		alerts := func() (ids []cluster.AlertID) {
-			for a := range m.leader().server.Store.State().Alerts() {
+			for a := range m.state().Alerts() {
 				if a.Rule == cluster.AlertRedundancyLost && a.Labels["loss"] == "node" && a.Firing() {
 					ids = append(ids, a.ID)
 				}
@@ -82,7 +85,7 @@ func TestANewVolumeFiresAnAlertThatOutlastsTheLeader(t *testing.T) {
 		m.leader().createApp("blog")
 		m.leader().mustDeploy("blog", procfile("web: ok\n"))
 		passTime(12 * time.Minute)
-		if err := m.changeLeader(0, 0); err != nil {
+		if err := m.changeLeader("", 0); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := m.client().CreateService(m.ctx(), api.CreateService{Kind: "valkey", Name: "db", Plan: "tiny"}, nil); err != nil {
@@ -90,7 +93,7 @@ func TestANewVolumeFiresAnAlertThatOutlastsTheLeader(t *testing.T) {
 		}
 		passTime(13 * time.Minute)
 		before := alerts()
-		if err := m.changeLeader(0, 0); err != nil {
+		if err := m.changeLeader("", 0); err != nil {
 			t.Fatal(err)
 		}
 		passTime(3 * time.Minute)

@@ -1,8 +1,6 @@
 package server
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -61,29 +59,6 @@ func TestAServiceThatExitsRunsOncePerRelease(t *testing.T) {
 			t.Errorf("a completed replica has not replaced the running one: %v", now)
 		}
 	})
-}
-
-// applyWithSeed applies a service that exits, twice and with a change of the leader in between.
-func (m *model) applyWithSeed(a, b int) error {
-	services := append(modelServices(0, 0), fmt.Sprintf(`seed: {image: "seed:%d", command: crash 0}`, m.next()))
-	var runs []cluster.AllocationID
-	for i := range 2 {
-		if err := cmp.Or(m.applyServices(services, m.confirm), m.settle()); err != nil {
-			return err
-		}
-		for replica := range m.leader().server.Store.State().ReplicasOf("shop-seed") {
-			runs = append(runs, replica.ID)
-		}
-		if i == 0 {
-			if err := cmp.Or(m.check(), m.changeLeader(a, b)); err != nil {
-				return err
-			}
-		}
-	}
-	if len(runs) != 2 || runs[0] != runs[1] {
-		return fmt.Errorf("the seed ran as %v", runs)
-	}
-	return nil
 }
 
 func TestARestoreDoesNotRunASeedAgain(t *testing.T) {

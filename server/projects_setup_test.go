@@ -1,8 +1,6 @@
 package server
 
 import (
-	"cmp"
-	"fmt"
 	"strings"
 	"testing"
 
@@ -62,36 +60,4 @@ func TestATemplateUsesItsDomainAsItsURL(t *testing.T) {
 			t.Errorf("DOMAIN is %q", got)
 		}
 	})
-}
-
-// closed reports whether routers show an app's visitors a maintenance page.
-func (m *model) closed(app cluster.AppName) bool {
-	st := m.leader().server.Store.State()
-	set := st.RoutesOf(app, st.Coverage())
-	return set != nil && len(set.Routes) > 0 && set.Routes[0].Maintenance
-}
-
-// applyWithSetup gives the web service a setup job. The service is new if a is even, and the job fails if b is odd.
-func (m *model) applyWithSetup(a, b int) error {
-	if a%2 == 0 {
-		if err := cmp.Or(m.prune(0, 0), m.check()); err != nil {
-			return err
-		}
-	}
-	web := func() *cluster.App { return m.leader().server.Store.State().Members("shop")["web"] }
-	waits, fails := web() == nil || m.closed(web().Name), b%2 == 1
-	services := append(modelServices(0, 0),
-		fmt.Sprintf(`setup: {image: "setup:%d", command: exit %d, restart: "no", depends_on: [web]}`, m.next(), b%2))
-	services[0] = strings.Replace(services[0], "{", "{x-paas: {setup: setup}, ", 1)
-	err := m.applyServices(services, m.confirm)
-	if cluster.KindOf(err) == cluster.KindUnplaceable { // applyServices has verified the lack of room
-		return err
-	}
-	if fails != (cluster.KindOf(err) == cluster.KindRolloutFailed) || !fails && err != nil {
-		return fmt.Errorf("the setup job exits with %d, and the apply returns %v (%v)", b%2, err, cluster.KindOf(err))
-	}
-	if got, want := m.closed(web().Name), waits && fails; got != want {
-		return fmt.Errorf("%s is closed to visitors: %t, want %t", web().Name, got, want)
-	}
-	return nil
 }

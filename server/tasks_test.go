@@ -1,10 +1,8 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -185,21 +183,4 @@ func TestOnlyRecentTasksAreKept(t *testing.T) {
 			t.Errorf("a snapshot has %d tasks", n)
 		}
 	})
-}
-
-// deployInTask changes the leader during a task, which must still make exactly one release.
-func (m *model) deployInTask(app cluster.AppName, _ int) error {
-	before := m.leader().server.Store.State().LookupApp(app)
-	task, err := m.client().StartTask(m.ctx(), api.StartTask{Steps: []api.TaskStep{{App: app, Image: &api.DeployImage{Image: "app:1"}}}})
-	if err := cmp.Or(err, m.leader().stepDown()); err != nil {
-		return err
-	}
-	passTime(5 * steadyLead)
-	if task = m.leader().awaitTask(task.ID); task.Error != nil {
-		return task.Error
-	}
-	if now := m.leader().server.Store.State().LookupApp(app); now.Current != before.Latest+1 {
-		return fmt.Errorf("the task led from %s to %s", before.Latest, now.Current)
-	}
-	return nil
 }
