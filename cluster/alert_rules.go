@@ -62,7 +62,7 @@ var defaultAlertRules = []AlertRule{
 	{Name: alertProjectSource, Severity: SeverityWarning, For: 10 * time.Minute, Query: `paas_project_source_failing == 1`,
 		Summary: "the Git source of project {{project}} rejects its credentials or cannot be read; see: paas source -p {{project}}"},
 	{Name: alertCommitHeld, Severity: SeverityWarning, Query: `paas_commit_held == 1`,
-		Summary: "a commit of {{source}} waits for approval; see: paas help approve a commit"},
+		Summary: "a commit of {{source}} waits for approval; see: paas help effects"},
 	{Name: alertImageOutdated, Severity: SeverityWarning, Query: `paas_app_image_outdated == 1`,
 		Summary: "a newer image of {{app}} is available and was not deployed; see: paas updates list -a {{app}}"},
 	{Name: "job-failed", Severity: SeverityWarning, Query: `paas_job_failed == 1`,

@@ -69,7 +69,7 @@ func printEffects(line func(string, ...any), plan *api.ProjectPlan) {
 		}
 	}
 	if plan.Effects.OfKind(effect.MovesData) != nil {
-		line("  No data is copied. To stay with the data in use, name it in the file.")
+		line("  No data is copied. To stay with the data in use, name it in volumes or x-paas.links.")
 	}
 }
 

@@ -80,6 +80,45 @@ func TestASettingMovesFromTheFileToACommand(t *testing.T) {
 	})
 }
 
+func TestAnApplyRestoresTheRestrictionsOfItsFile(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		const file = `services: {web: {image: app, ports: ["80"], x-paas: {traffic: {allow: [192.0.2.0/24]}}}}`
+		h.apply(file)
+		h.must(errorOf(h.client.ChangeTraffic(t.Context(), "shop-web", api.ChangeTraffic{Allow: &[]string{}})))
+		h.apply(file)
+		h.wantAllowlist("shop-web", "192.0.2.0/24")
+		h.wantNoChanges(file)
+	})
+}
+
+func TestARenamedServiceOpensTheDataOfAClosedOne(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHostWithDatabases(t)
+		const file = "services:\n  web: {image: app, ports: ['80'], depends_on: [db]}\n" + committedDatabase
+		h.apply(file)
+		h.must(errorOf(h.client.ChangeTraffic(t.Context(), "shop-web", api.ChangeTraffic{SignIn: new(true)})))
+		renamed, _ := h.plan(h.translate(strings.Replace(file, "web:", "site:", 1)))
+		if added, _ := h.plan(h.translate(file + "  docs: {image: app, ports: ['80']}")); renamed.Effects.OfKind(effect.Opens) == nil || added.Effects != nil {
+			t.Errorf("a renamed service has the effects %v, and an unrelated one %v", renamed.Effects, added.Effects)
+		}
+	})
+}
+
+func TestAnotherSharedVariableDoesNotUndoTheRollbackOfADatabase(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		const one, two = "URL=postgres://one.example.com/db", "URL=postgres://two.example.com/db"
+		h.apply("services: {web: {image: app}}")
+		h.must(cmp.Or(h.share("shop", one), h.share("shop", two)))
+		h.change(h.client.Rollback(t.Context(), "shop-web", api.Rollback{MoveData: true}))
+		h.wantError(h.share("shop", "OTHER=1"), cluster.KindConflict, "moves URL")
+		h.wantConfig("shop-web", one)
+		h.must(cmp.Or(h.share("shop", two), h.share("shop", "OTHER=1")))
+		h.wantConfig("shop-web", two, "OTHER=1")
+	})
+}
+
 func TestAnAgentOpensNothingAndKeepsVariables(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h, ctx := newHostWithTags(t), t.Context()

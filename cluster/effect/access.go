@@ -10,8 +10,8 @@ import (
 	"paas/cluster/urlpath"
 )
 
-// compareAccess finds the clients that can newly reach the app. A new app is meant to be public, and a further domain
-// admits nobody who could not use the default one.
+// compareAccess finds the clients that can newly reach the app. A further domain admits nobody
+// who could not use the default one.
 func (c appChange) compareAccess() {
 	for _, p := range c.now.app.Ports {
 		same := func(old cluster.PublicPort) bool {
@@ -31,6 +31,7 @@ func (c appChange) compareAccess() {
 		c.compareRules(c.was.app.Traffic, cmp.Or(c.now.app.Traffic, &cluster.TrafficRules{}))
 	}
 	if c.was.app.Current == 0 {
+		c.compareSiblings()
 		return
 	}
 	routed := append(c.was.routedPorts(), c.was.release.Processes[cluster.ProcessWeb].Port)
@@ -40,6 +41,27 @@ func (c appChange) compareAccess() {
 		}
 	}
 }
+
+// compareSiblings finds a new service that shows everyone the database of one that a command has closed, as happens when a
+// file renames that service. Any other new app is meant to be public.
+func (c appChange) compareSiblings() {
+	if c.now.app.Project == nil || c.now.release.Declaration == nil || closes(cmp.Or(c.now.app.Traffic, &cluster.TrafficRules{})) {
+		return
+	}
+	own := c.databasesOf(c.now)
+	for _, other := range c.New.MembersInOrder(c.now.app.Project.Name) {
+		if !closes(new(c.New.CommandTraffic(other))) {
+			continue
+		}
+		for _, data := range c.databasesOf(sideOf(c.New, other.Name)) {
+			if data.Name != "" && own.has(data) {
+				c.add(Opens, "web", "makes %s public, with the database of the restricted %s", c.name, other.Name)
+			}
+		}
+	}
+}
+
+func closes(t *cluster.TrafficRules) bool { return t.SignIn || t.User != "" || len(t.Allow) > 0 }
 
 // private reports whether a Compose file keeps the service from the routers.
 func (s side) private() bool {

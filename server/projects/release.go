@@ -146,6 +146,9 @@ func (p *pass) compare(s *service) (*update, error) {
 	if p.defersRestartPolicy(s, changes) && !u.newImage {
 		changes = nil
 	}
+	if len(changes) == 0 && s.Declaration != nil && releaseplan.LacksFileRestrictions(p.st, p.app(s)) {
+		changes = []api.PlanChange{{Op: change, Subject: "traffic", Text: "the file's restrictions apply again"}}
+	}
 	s.recordAll(changes)
 	p.noteAddedHosts(s)
 	for _, w := range warnings {

@@ -1,6 +1,7 @@
 package releaseplan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -36,4 +37,12 @@ func TrafficWarnings(st *cluster.State, app *cluster.App) (warnings []string) {
 		ignored("except", "sign-in")
 	}
 	return warnings
+}
+
+// LacksFileRestrictions reports whether a command has lifted a restriction that the app's file states. The next release
+// restores it.
+func LacksFileRestrictions(st *cluster.State, app *cluster.App) bool {
+	file, rules := st.FileTraffic(app), cmp.Or(app.Traffic, &cluster.TrafficRules{})
+	return file != nil && (file.SignIn && !rules.SignIn || len(file.Allow) > 0 && len(rules.Allow) == 0 ||
+		!cluster.PrefixesCover(rules.Deny, file.Deny))
 }

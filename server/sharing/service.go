@@ -11,6 +11,7 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/releaseplan"
@@ -87,7 +88,12 @@ func (m *Manager) ChangeProjectConfig(ctx context.Context, name cluster.ProjectN
 	if err := m.CheckExpansion(name.Key(), p.Config, set); err != nil {
 		return err
 	}
+	ctx = control.WithConsent(ctx, func(e effect.Effect) bool { _, named := in.Set[e.Subject]; return named })
 	_, err = m.Store.Propose(ctx, command.ChangeProjectConfig{By: m.By(ctx), Project: name, Set: set, Unset: in.Unset})
+	if missing := effect.Missing(err); missing != nil {
+		return cluster.Conflict("data_move", "nothing was changed").Because("%s, which would undo a rollback", missing).
+			WithHint(fmt.Sprintf("first give the project the value that its apps should have: paas config set %s=VALUE -p %s", missing[0].Subject, name))
+	}
 	return err
 }
 

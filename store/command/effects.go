@@ -67,7 +67,7 @@ func effectsOf(c Command, d cluster.Diff) (effect.List, error) {
 	all, err := effect.Of(d, cmp.Or(c.by().Terms, &effect.Terms{}).Databases)
 	for i, e := range all {
 		verdict := effect.RuleFor(e.Kind).SideEffect
-		if all[i].Confirm = hasSideEffects(c) && verdict == effect.Ask; verdict == effect.Refuse {
+		if all[i].Confirm = isSideEffect(d.New, c, e) && verdict == effect.Ask; verdict == effect.Refuse {
 			return nil, cluster.Conflict("data_move", "nothing was released").Because("it %s", e.Text).
 				WithHint("in the Compose file, mount that volume or a new one at " + e.Subject + ", and run: paas apply")
 		}
@@ -75,10 +75,14 @@ func effectsOf(c Command, d cluster.Diff) (effect.List, error) {
 	return all, err
 }
 
-// hasSideEffects reports whether c takes many settings from a file, an image or an earlier release. With all other commands,
-// the user has named the setting to change.
-func hasSideEffects(c Command) bool {
-	switch c.(type) {
+// isSideEffect reports whether e concerns a setting that the user has not named, because c takes it from a file, an image or
+// an earlier release. s is the state after c.
+func isSideEffect(s *cluster.State, c Command, e effect.Effect) bool {
+	switch c := c.(type) {
+	case ChangeProjectConfig: // an app that was rolled back gets all shared variables again
+		project, _ := s.Project(c.Project)
+		value, shared := project.Config[e.Subject]
+		return shared && value.Refers == nil && value.Shared != project.Revision && len(c.Set)+len(c.Unset) > 0
 	case CreateRelease, Rollback, JoinProject, ArrangeService:
 		return true
 	}

@@ -168,7 +168,8 @@ func (c LeaveProject) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, cluster.NotFound("project", "app %s is in no project", c.App).WithHint("list the projects: paas projects")
 	case !app.Project.Adopted:
 		return Outcome{}, cluster.Conflict("project", "app %s stays in project %s", c.App, app.Project.Name).
-			Because("a Compose file defines it").WithHint("remove it from the file, and run: paas apply --prune")
+			Because("a Compose file defines it").
+			WithHint("to destroy the app instead, remove it from the file, and run: paas apply --prune")
 	}
 	if err := noActiveDeployment(d, c.App); err != nil {
 		return Outcome{}, err

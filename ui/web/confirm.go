@@ -119,7 +119,7 @@ func (c *Confirmation) showEffects(effects effect.List, moves []api.DataMove) {
 // EffectLines returns the risky effects of a preview or a plan as lines.
 func EffectLines(effects effect.List, moves []api.DataMove) (lines []Change) {
 	for _, text := range api.Risks(effects, moves) {
-		lines = append(lines, Change{Sign: "!", Text: text})
+		lines = append(lines, Change{Sign: "!", Text: text, Risky: true})
 	}
 	return lines
 }
@@ -141,10 +141,15 @@ type Change struct {
 	Sign string // "+", "−" or "~"; others are no change
 	Name string
 	Text string
+	// Risky gives the line the colour of a removal.
+	Risky bool
 }
 
 // Class returns the sign's class in the style sheet.
 func (c Change) Class() string {
+	if c.Risky {
+		return "del"
+	}
 	return map[string]string{"+": "add", "−": "del", "~": "chg"}[c.Sign]
 }
 
