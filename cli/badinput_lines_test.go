@@ -122,6 +122,7 @@ var goodLines = map[string][]string{
 	"projects": {}, "projects list": {}, "projects create": {"shop"}, "projects info": {"shop"}, "projects add": {"shop", "blog"},
 	"projects remove": {"shop", "blog"}, "projects clone": {"shop", "staging", "--yes"}, "projects diff": {"shop-staging", "shop"},
 	"projects approve": {"shop", "--plan=4f2c9e1d8b7a"}, "projects protect": {"shop"}, "projects unprotect": {"shop"},
+	"projects approve": {"shop", "--plan=4f2c9e1d8b7a"}, "projects protect": {"shop"}, "projects restore-config": {"shop"},
 	"projects destroy": {"shop", "--confirm=shop"},
 	"updates":          {}, "updates list": {}, "updates set": {"--policy=notify"},
 	"templates catalogs": {}, "templates update": {"acme"}, "templates remove": {"acme"},
