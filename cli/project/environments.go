@@ -118,7 +118,7 @@ func diffProjects(ctx context.Context, in *command.Invocation) error {
 
 func approveVerb() *command.Verb {
 	return &command.Verb{Name: "approve", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: approveCommit,
-		Summary: "review and approve a commit that would gain rights or remove data",
+		Summary: "review and approve a commit that has risky effects",
 		About: "Shows the plan of the commit that waits, and asks. The commit is then applied in the background, with your\n" +
 			"rights. A newer commit replaces one that waits.",
 		Flags: []cli.Flag{planOnlyFlag(),

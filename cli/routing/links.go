@@ -122,7 +122,7 @@ func linkApp(ctx context.Context, in *command.Invocation) error {
 }
 
 // reportFailedRetry ends a link that has retried the app's first release in vain. The link and its variable stay, so the
-// command has succeeded, and a script can go on to link the next database.
+// command has succeeded, and a script can then link the next database.
 func reportFailedRetry(in *command.Invocation, res *api.DeployResult, failure error) error {
 	in.Out.Warnf("the link is set, but %s still does not start: %v", in.App, failure)
 	if in.Out.JSON && !in.JSONStream() {

@@ -57,10 +57,10 @@ services:
 	contains(t, "Postgres, from the backups before both restores", h.sql("shop-db", "select v from t"), "good")
 
 	h.write(h.home, "compose.yaml", strings.Replace(file, "data:/data", "data-old-2:/data", 1))
-	h.fails("/data of shop-web moves from volume data to volume data-old-2", "apply", "--yes")
+	h.fails("moves /data of shop-web from volume data to volume data-old-2", "apply", "--yes")
 	h.must(h.home, "apply", "--confirm", "shop")
 	h.serves(url, "good")
-	h.fails("moves from volume data-old-2 to volume data", "rollback", "--yes", "-a", "shop-web")
+	h.fails("from volume data-old-2 to volume data", "rollback", "--yes", "-a", "shop-web")
 	h.must(h.home, "rollback", "--confirm", "shop-web", "-a", "shop-web")
 	h.serves(url, "damaged")
 }

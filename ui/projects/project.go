@@ -160,7 +160,7 @@ func projectAttention(f *facts) (all []attentionItem) {
 				Text: humanize.Capital(c.Reason), Since: c.At, Action: "View source"}
 			switch c.State {
 			case cluster.CommitHeld:
-				item.Text, item.Action = "This commit waits for approval, because it would gain rights or remove data.", "Review"
+				item.Text, item.Action = "This commit waits for approval, because it has risky effects.", "Review"
 			case cluster.CommitDeploying:
 				item.Text = "This commit is being applied."
 			}
