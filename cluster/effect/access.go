@@ -10,8 +10,8 @@ import (
 	"paas/cluster/urlpath"
 )
 
-// compareAccess finds the clients that can newly reach the app. A further domain admits nobody
-// who could not use the default one.
+// compareAccess finds the clients that can newly reach the app. A further domain admits no client
+// that could not use the default one.
 func (c appChange) compareAccess() {
 	for _, p := range c.now.app.Ports {
 		same := func(old cluster.PublicPort) bool {

@@ -34,7 +34,7 @@ var table = map[Kind]Rule{
 	DetachesData:   {Allow, Ask, Refuse, Operator},
 	AbandonsData:   {Refuse, Refuse, Refuse, Refuse},
 	RewritesData:   {Ask, Ask, Refuse, Operator},
-	ReusesData:     {Allow, Ask, Allow, Operator},
+	ReusesData:     {Allow, Ask, Refuse, Operator},
 	EndangersData:  {Allow, Ask, Refuse, Operator},
 	Destroys:       {Allow, Ask, Refuse, Unprotect},
 	Resizes:        {Allow, Ask, Allow, Allow},

@@ -27,7 +27,9 @@ type clone struct {
 	project api.Project
 	// shared are the clone's shared variables.
 	shared api.ChangeConfig
-	notes  []api.PlanNote
+	// perService has the shared variables that become the services' own, because only those can refer to a link.
+	perService map[string]bool
+	notes      []api.PlanNote
 	// inherited, omitted and secrets are those of api.ClonePlan. matched has the entries of Inherit that were used.
 	inherited, omitted, secrets, matched map[string]bool
 }
@@ -215,8 +217,14 @@ func (c *clone) copies(t *translator, key string, sealed cluster.Secret, value c
 
 func (c *clone) describeShared(t *translator) error {
 	values, err := c.UnsealStored(c.source.Name.Key(), c.source.Config)
-	c.shared.Set = map[string]cluster.Redacted{}
+	c.shared.Set, c.perService = map[string]cluster.Redacted{}, map[string]bool{}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
+		if hasLogin, err := c.hasLogin(key, values[key]); err != nil {
+			return err
+		} else if c.perService[key] = hasLogin; hasLogin {
+			c.note("", "the shared variable %s has the login of a database, so each service gets a value of its own", key)
+			continue
+		}
 		if !c.copies(t, key, c.source.Config[key], values[key]) {
 			continue
 		}
@@ -225,6 +233,23 @@ func (c *clone) describeShared(t *translator) error {
 		}
 	}
 	return err
+}
+
+// hasLogin reports whether a shared value has the password of one of the source's databases.
+func (c *clone) hasLogin(key string, value cluster.Redacted) (bool, error) {
+	all := &cluster.App{}
+	for _, app := range c.members {
+		all.Links = append(all.Links, cluster.Link{To: app.Name, Host: app.Name.PrivateHost()})
+	}
+	refs, err := datarefs.NewResolver(c.Plane, c.st, all)
+	if err != nil {
+		return false, err
+	}
+	return hasPassword(refs.Convert(datarefs.Values{key: datarefs.Literal(value)})[key]), nil
+}
+
+func hasPassword(v datarefs.Value) bool {
+	return slices.ContainsFunc(v.Parts(), func(to cluster.LinkPart) bool { return to.Part.Includes(cluster.PartPassword) })
 }
 
 // describeValues gives a service its variables and files.
@@ -297,7 +322,8 @@ func (c *clone) ownValues(refs *datarefs.Resolver, app *cluster.App, r *cluster.
 		usual, hasDefault := defaults[key]
 		linked := slices.ContainsFunc(app.Links, func(l cluster.Link) bool { return slices.Contains(l.Variables(), key) })
 		generated := origin.Generated[key] != "" && !c.namesSecret(key)
-		return linked || generated || app.Config[key].Shared != 0 || hasDefault && usual == value.Text()
+		shared := app.Config[key].Shared != 0 && (!c.perService[key] || !hasPassword(value))
+		return linked || generated || shared || hasDefault && usual == value.Text()
 	})
 	return values, err
 }

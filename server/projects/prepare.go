@@ -65,6 +65,10 @@ func (p *pass) checkApp(s *service) error {
 			return refused.Because("x-paas.app names %s, which is another app", s.App).
 				WithHint(fmt.Sprintf("to use %s instead, also give the service a new name in the file", s.App))
 		}
+		if p.st.HasData(s.App) {
+			return refused.Because("x-paas.app names the destroyed app %s", s.App).
+				WithHint(fmt.Sprintf("to return to the data of %s, first run: paas apps destroy %s", s.App, name))
+		}
 		return refused.Because("x-paas.app names %s", s.App).WithHint(fmt.Sprintf("rename the app first: paas apps rename %s -a %s", s.App, name))
 	}
 	if app.Project != nil && app.Project.Revision > p.project.Revision {

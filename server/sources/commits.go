@@ -54,8 +54,8 @@ func (f *follower) handle(ctx context.Context, remote *Remote, ref, commit strin
 }
 
 // servingCommit returns the commit of an app's current release, or "".
-func (f *follower) servingCommit(app *cluster.App) string {
-	if release, err := f.Store.State().Release(app.Name, app.Current); err == nil {
+func (m *Manager) servingCommit(app *cluster.App) string {
+	if release, err := m.Store.State().Release(app.Name, app.Current); err == nil {
 		return release.Commit
 	}
 	return ""

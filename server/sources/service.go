@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -62,7 +63,12 @@ func (m *Manager) checkNow(ctx context.Context, u cluster.Unit) (*api.SourceStat
 		return nil, err
 	}
 	t.update(func(a *api.SourceActivity) { a.Error = nil })
-	return m.status(ctx, u)
+	status, err := m.status(ctx, u)
+	if last := o.Source.Last; err == nil && o.app != nil && last != nil && last.State == cluster.CommitHeld && m.servingCommit(o.app) == last.Commit {
+		// A user has deployed it, which the follower is about to record.
+		status.Source.Last = &cluster.SourceCommit{Commit: last.Commit, State: cluster.CommitDeployed, Release: o.app.Current, At: time.Now().UTC()}
+	}
+	return status, err
 }
 
 func (m *Manager) UpdateSource(ctx context.Context, name cluster.AppName, in api.SourceUpdate) (*api.SourceStatus, error) {

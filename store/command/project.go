@@ -300,14 +300,16 @@ func restoredMounts(s *cluster.State, r *cluster.Release) (*cluster.MountSet, er
 	if r.Mounts != nil {
 		all = slices.Clone(r.Mounts.All)
 	}
-	own := len(all)
+	own, jobs := len(all), keptJobs(s, r)
 	for _, m := range now {
-		if !slices.ContainsFunc(all[:own], func(o cluster.ServiceMount) bool { return o.Volume == m.Volume || o.Path == m.Path }) {
+		replaced := slices.ContainsFunc(all[:own], func(o cluster.ServiceMount) bool { return o.Volume == m.Volume || o.Path == m.Path })
+		shared := slices.ContainsFunc(all[:own], func(o cluster.ServiceMount) bool { return o.Volume == m.Volume })
+		if !replaced || shared && jobs[m.Process] && !slices.Contains(all, m) {
 			all = append(all, m)
 		}
 	}
 	for i, m := range all {
-		if _, runs := r.Processes[m.Process]; !runs && r.Declaration != nil {
+		if _, runs := r.Processes[m.Process]; !runs && !jobs[m.Process] && r.Declaration != nil {
 			all[i].Process = r.Declaration.Type()
 		}
 		if !slices.ContainsFunc(now, func(o cluster.ServiceMount) bool { return o.Volume == m.Volume }) {
@@ -320,6 +322,19 @@ func restoredMounts(s *cluster.State, r *cluster.Release) (*cluster.MountSet, er
 		return nil, nil
 	}
 	return &cluster.MountSet{All: all}, nil
+}
+
+// keptJobs returns the jobs that were set by command, and keep their mounts in a rollback to r. It is empty below
+// cluster.LevelOrigins.
+func keptJobs(s *cluster.State, r *cluster.Release) map[cluster.ProcessType]bool {
+	jobs := map[cluster.ProcessType]bool{}
+	current, err := s.Release(r.App, s.LookupApp(r.App).Current)
+	if err == nil && r.Version < current.Version && s.Settings().FeatureLevel >= cluster.LevelOrigins {
+		for t, p := range current.Processes { // each type once: order does not matter
+			jobs[t] = p.ManualJob() != nil
+		}
+	}
+	return jobs
 }
 
 // checkRestorable refuses to attach the volume of an earlier release again if it is gone, or another service uses it.
