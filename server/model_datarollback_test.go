@@ -73,6 +73,7 @@ func (m *model) rollBackMigration(app cluster.AppName, n int) error {
 	if err := m.prepare(func() (err error) {
 		if name := m.step.place.project(); m.current(app).Declaration != nil && m.current(app).Processes[cluster.ProcessRelease].Command == nil {
 			err = m.applyFile(name, m.project(name).file.with("release"), decline)
+			m.checkpoint()
 		}
 		if err == nil {
 			good, bad, err = m.migrate(app, db, "migrate")

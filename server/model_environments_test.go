@@ -156,7 +156,8 @@ func (m *model) promoteProject(_ cluster.AppName, n int) error {
 		if s.Preview != nil {
 			m.ask(s.To, "image")
 			m.askShown(slices.DeleteFunc(s.Preview.Effects, func(e effect.Effect) bool {
-				return e.Kind != effect.Regresses && e.Kind != effect.Opens // a promotion must avoid the others
+				onlyInTarget := e.Kind == effect.SkipsMigration && before.Members(in.From)[e.Subject] == nil
+				return e.Kind != effect.Regresses && e.Kind != effect.Opens && !onlyInTarget // a promotion must avoid the others
 			}))
 		}
 	}

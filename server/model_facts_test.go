@@ -28,6 +28,8 @@ const (
 	toOpen    = "opening"
 	toCross   = "crossing"
 	toRegress = "regression"
+	toExtend  = "extension"
+	toSkip    = "skipped migration"
 )
 
 // history is what the model remembers of earlier steps. Apps appear in it with their labels.
@@ -68,9 +70,10 @@ func (m *model) wasAsked(key string) bool {
 	return slices.ContainsFunc(m.asked, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
 
-// allows reports whether the change may have a risky effect on an app. An agent may only choose any image.
+// allows reports whether the change may have a risky effect on an app. An agent may neither open nor cross.
 func (m *model) allows(app cluster.AppName, risk string) bool {
-	return (!m.actor.isAgent() || risk == toRegress) && (m.wasAsked(m.label(app)+" "+risk) || m.wasAsked(string(app)+" "+risk))
+	return (!m.actor.isAgent() || risk != toOpen && risk != toCross) &&
+		(m.wasAsked(m.label(app)+" "+risk) || m.wasAsked(string(app)+" "+risk))
 }
 
 func (m *model) recordOptional(key, value string) { m.facts[key], m.optional[key] = value, true }

@@ -27,15 +27,15 @@ func (m *model) hasMigrated(app cluster.AppName) bool {
 	return m.migrated[m.label(app)+" "+m.imageOf(app)]
 }
 
-// wantMigrated makes a change of a whole project. If that succeeds, or gives web new code, the service migrate must have
-// succeeded with its image.
+// wantMigrated makes a change of a whole project. If that gives web new code, the service migrate must have succeeded with
+// its image.
 func (m *model) wantMigrated(name cluster.ProjectName, change func() error) error {
 	code := func() string { return m.imageOf(cmp.Or(m.state().Members(name)["web"], &cluster.App{}).Name) }
 	before := code()
 	err := change()
 	members := m.state().Members(name)
 	if web, job := members["web"], members["migrate"]; web != nil && job != nil && slices.Contains(web.Project.DependsOn, "migrate") &&
-		code() != before && !m.hasMigrated(job.Name) {
+		code() != before && !m.hasMigrated(job.Name) && !m.allows(web.Name, toSkip) {
 		return fmt.Errorf("%s has new code, although %s has not succeeded", web.Name, job.Name)
 	}
 	return err

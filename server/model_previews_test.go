@@ -183,8 +183,14 @@ func (m *model) askShown(effects effect.List) {
 			m.ask(e.App, toRegress)
 		case effect.Extends: // a database that nothing else uses belongs to no environment
 			if to := m.state().LookupApp(cluster.AppName(e.Subject)); to != nil && to.Project == nil && len(m.state().LinkedTo(to.Name)) == 0 {
-				m.ask(e.App, toCross)
+				m.ask(e.App, toExtend)
 			}
+		case effect.Removes:
+			if strings.Contains(e.Text, " DATABASE_URL") || strings.Contains(e.Text, " REDIS_URL") {
+				m.ask(e.App, "database in use")
+			}
+		case effect.SkipsMigration:
+			m.ask(e.App, toSkip)
 		case effect.DetachesData:
 			m.askData(e.App, e.Subject)
 		}

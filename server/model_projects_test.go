@@ -195,7 +195,7 @@ func (m *model) observeProjects(before map[string]string) error {
 		m.recordHome(app)
 		for _, l := range app.Links {
 			if key := label + " link to " + m.label(l.To); m.environmentOf(app) != m.environmentOf(st.LookupApp(l.To)) {
-				if m.recordOptional(key, "crosses"); before[key] == "" && !m.allows(app.Name, toCross) {
+				if m.recordOptional(key, "crosses"); before[key] == "" && !m.allows(app.Name, toCross) && !m.allows(app.Name, toExtend) {
 					errs = append(errs, fmt.Errorf("%s was linked to %s, in another environment", app.Name, l.To))
 				}
 			}
