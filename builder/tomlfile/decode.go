@@ -67,9 +67,6 @@ func (s *scanner) next(text string) int {
 	case '.':
 		s.dots++
 		return 1
-	default:
-		s.bytes++
-		return 1
 	case '\n':
 		s.line, s.inValue = s.line+1, s.depth > 0
 	case '=':
@@ -84,6 +81,9 @@ func (s *scanner) next(text string) int {
 			s.enclosing[0], s.keyBytes = name, s.keyBytes+name*(s.dots+1)
 		}
 	case ',':
+	default:
+		s.bytes++
+		return 1
 	}
 	s.dots, s.bytes = 0, 0
 	return 1
