@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"paas/api"
+	"paas/cluster"
 	"paas/server/control"
 	"paas/store/command"
 )
@@ -33,5 +34,43 @@ func TestACloneGetsItsOwnLoginInASharedVariable(t *testing.T) {
 		h.must(h.share("shop", "QUEUE="+h.configOf("shop-web")["REDIS_URL"]))
 		h.clone(api.CloneProject{From: "shop", Environment: "staging", Inherit: []string{"QUEUE"}})
 		h.wantConfig("shop-staging-web", "QUEUE="+h.configOf("shop-staging-web")["REDIS_URL"])
+	})
+}
+
+func TestThePreviewOfAnUnlinkNamesTheSharedValue(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHostWithDatabases(t)
+		h.apply("services:\n  web: {image: app, depends_on: [db]}\n" + committedDatabase)
+		h.must(h.share("shop", "REDIS_URL=redis://other.example.com"))
+		p, err := h.client.Preview(t.Context(), "shop-web", api.PreviewRequest{Unlink: "shop-db"})
+		if h.must(err); !strings.Contains(strings.Join(p.Warnings, "\n"), "gets the shared REDIS_URL") {
+			t.Errorf("warnings: %q", p.Warnings)
+		}
+	})
+}
+
+func TestAPromotionKeepsTheSizeOfACommandAndNeedsTheFirstApply(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, ctx := newHostWithTags(t), t.Context()
+		const file = "services: {web: {image: 'app:1', ports: ['80'], mem_limit: 32m}}"
+		h.apply("name: staging\n" + strings.Replace(file, "app:1", "app:2", 1))
+		h.must(h.applySteps(h.translate(file), 1))
+		h.wantError(errorOf(h.client.Promote(ctx, "shop-web", api.Promote{From: "staging-web"}, nil)), cluster.KindConflict, "Compose file")
+		h.apply(file)
+		h.propose(command.AdjustProcess{By: control.Platform(), App: "shop-web", Type: "web", Settings: cluster.ManualSettings{MemoryBytes: 128 << 20}})
+		h.must(errorOf(h.client.Promote(ctx, "shop-web", api.Promote{From: "staging-web"}, nil)))
+		if got := h.currentRelease("shop-web").Processes["web"].MemoryBytes; got != 128<<20 {
+			t.Errorf("web has %d MiB", got>>20)
+		}
+	})
+}
+
+func TestAnAppLeavesAProtectedProjectOnlyAfterUnprotect(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, ctx := newHost(t), t.Context()
+		h.createApp("solo")
+		h.must(errorOf(h.client.CreateProject(ctx, api.CreateProject{Name: "shop", Adopt: []cluster.AppName{"solo"}})))
+		h.must(errorOf(h.client.UpdateProject(ctx, "shop", api.UpdateProject{Protected: new(true)})))
+		wantKind(t, errorOf(h.client.UpdateProject(ctx, "shop", api.UpdateProject{Remove: "solo"})), cluster.KindConflict, "protected")
 	})
 }

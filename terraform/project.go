@@ -108,6 +108,11 @@ func (s *session) changeMembers(ctx context.Context, old, m projectModel) (*api.
 	if err != nil {
 		return nil, err
 	}
+	if m.Protected != nil && !*m.Protected && old.Protected != nil && *old.Protected { // no app leaves a protected project
+		if _, err := s.UpdateProject(ctx, m.Name, api.UpdateProject{Protected: m.Protected}); err != nil {
+			return nil, err
+		}
+	}
 	for _, app := range had {
 		if !slices.Contains(m.Apps, app) {
 			if _, err := s.UpdateProject(ctx, m.Name, api.UpdateProject{Remove: app}); err != nil {

@@ -57,13 +57,27 @@ func (s *service) preview(ctx context.Context, st *cluster.State, app *cluster.A
 	case in.Link != nil:
 		return s.previewLink(st, app, s.config.Databases.DecideLink(ctx, *in.Link))
 	default:
-		return s.previewLink(st, app, s.config.Databases.DecideUnlink(ctx, in.Unlink))
+		return s.previewUnlink(ctx, st, app, in.Unlink)
 	}
 	c, err := decide(st, app)
 	if err != nil {
 		return nil, err
 	}
 	return releaseplan.Preview(st, app.Name, c)
+}
+
+// previewUnlink also names the variables for which the project has a value, which the app gets once it has none of its own.
+func (s *service) previewUnlink(ctx context.Context, st *cluster.State, app *cluster.App, to cluster.AppName) (*api.Preview, error) {
+	p, err := s.previewLink(st, app, s.config.Databases.DecideUnlink(ctx, to))
+	if project := st.ProjectOf(app); err == nil && project != nil {
+		link, _ := app.LinkTo(to)
+		for _, key := range app.VariablesOf(link) {
+			if _, shared := project.Config[key]; shared {
+				p.Warnings = append(p.Warnings, fmt.Sprintf("%s then gets the shared %s of project %s instead", app.Name, key, project.Name))
+			}
+		}
+	}
+	return p, err
 }
 
 // previewLink returns the preview of a link or an unlink, with the variables and files that it leaves behind.

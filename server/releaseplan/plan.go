@@ -85,7 +85,10 @@ func (p *Plan) adapt(st *cluster.State, app *cluster.App, made builder.Result, o
 		if o.IfLatest == nil && len(made.Processes) > 1 {
 			p.warn("the app is a Compose service, so its file defines its processes; the others of the source are ignored")
 		}
-		declare(st, o.Declaration, currentRelease(st, app), &made)
+		current := currentRelease(st, app)
+		if declare(st, o.Declaration, current, &made); o.Declaration == current.Declaration {
+			made.Declared = nil // only an apply of the file replaces what a command has set
+		}
 	}
 	p.dropUnsupported(st, made.Processes)
 	if app.IsReview() {
