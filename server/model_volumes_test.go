@@ -18,7 +18,7 @@ import (
 // mounted returns the volume that an app or a database uses.
 func (m *model) mounted(app cluster.AppName) (*cluster.Volume, error) {
 	for v := range m.state().VolumesOf(app) {
-		if v.Attached() {
+		if v.Attached() && v.Node != "" { // it has no node until the app first runs
 			return v, nil
 		}
 	}
