@@ -6,6 +6,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/server/control"
 	"paas/store/command"
 )
@@ -72,5 +73,19 @@ func TestAnAppLeavesAProtectedProjectOnlyAfterUnprotect(t *testing.T) {
 		h.must(errorOf(h.client.CreateProject(ctx, api.CreateProject{Name: "shop", Adopt: []cluster.AppName{"solo"}})))
 		h.must(errorOf(h.client.UpdateProject(ctx, "shop", api.UpdateProject{Protected: new(true)})))
 		wantKind(t, errorOf(h.client.UpdateProject(ctx, "shop", api.UpdateProject{Remove: "solo"})), cluster.KindConflict, "protected")
+	})
+}
+
+func TestALinksVariableCountsAfterARollbackHasRestoredIt(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHostWithDatabases(t)
+		const without = "services:\n  web: {image: app}\n" + committedDatabase
+		h.apply(strings.Replace(without, "app}", "app, depends_on: [db]}", 1))
+		h.configure("shop-web", "QUEUE_HOST=shop-db.internal")
+		h.apply(without)
+		h.change(h.client.Rollback(t.Context(), "shop-web", api.Rollback{}))
+		if plan, text := h.plan(h.translate(without)); plan.Effects.OfKind(effect.DetachesData) == nil {
+			t.Errorf("the plan removes REDIS_URL without an effect: %s", text)
+		}
 	})
 }

@@ -83,11 +83,23 @@ func (c appChange) compareDatabases(was, now Uses) {
 	added := maps.Clone(now)
 	maps.DeleteFunc(added, func(at string, data Data) bool { return was[at] == data })
 	for _, l := range c.was.app.Links {
+		l.Variable = cmp.Or(l.Variable, c.was.restoredVariable(l))
 		data := was[l.Variable]
 		if _, stays := now[l.Variable]; !stays && data.Name != "" && now.has(data) && !added.has(data) {
 			c.add(DetachesData, data.Name, "takes %s of %s from %s", l.Variable, data.Name, c.name)
 		}
 	}
+}
+
+// restoredVariable returns the variable of the file that has the URL of a link, or "". A rollback brings it back without
+// recording it in the link.
+func (s side) restoredVariable(l cluster.Link) string {
+	for _, key := range cmp.Or(s.release.Declaration, &cluster.Declaration{}).Keys {
+		if refs := s.release.Config[key].Links; len(refs) == 1 && refs[0].To == (cluster.LinkPart{Host: l.Host, Part: cluster.PartURL}) {
+			return key
+		}
+	}
+	return ""
 }
 
 // recordMoves records the places at which the data changes, and returns their entries of was. Data that is dropped while new
