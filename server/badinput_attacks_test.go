@@ -70,7 +70,7 @@ var wrong = []string{"null", "true", "0", "-1", "1.5", "1e309", "-92233720368547
 const (
 	sampleBuild    = `"start_command":"ok","build_command":"make","dockerfile":"ops/Dockerfile"`
 	sampleSettings = `"settings":{` + sampleBuild + `,"port":80,"memory_bytes":67108864,"check_path":"/up"}`
-	sampleRetry    = `{"to":1,"again":true,"move_data":false,"port":80,"memory_bytes":67108864,"config":{"set":{"A":"b","REF":"${A}"},"templates":["REF"],"unset":["B"]}}`
+	sampleRetry    = `{"keep_config":false,"to":1,"again":true,"move_data":false,"port":80,"memory_bytes":67108864,"config":{"set":{"A":"b","REF":"${A}"},"templates":["REF"],"unset":["B"]}}`
 )
 
 // bodies are requests that would work; attacks change one field of one.
@@ -109,8 +109,8 @@ var bodies = map[string]string{
 	"backup":            `{"passphrase":"correct horse","images":true}`,
 	"deploy":            `{"image":"busybox:latest","canary":"10%","fresh":false,"rehearse":"","config":{"set":{"A":"b","REF":"${A}"},"templates":["REF"],"unset":["NONE"]},` + sampleSettings + `}`,
 	"preview-deploy":    `{"image":"busybox:latest","canary":"10%","fresh":false,"rehearse":"","config":{"set":{"A":"b","REF":"${A}"},"templates":["REF"],"unset":["NONE"]},` + sampleSettings + `}`,
-	"preview": `{"rollback":` + sampleRetry + `,"restart":{"types":["web"]},` +
-		`"data_rollback":{"to":1,"before":2,"databases":["shop"],"if_plan":"0123456789abcdef"},` +
+	"preview": `{"unlink":"shop","rollback":` + sampleRetry + `,"restart":{"types":["web"]},` +
+		`"data_rollback":{"keep_config":false,"to":1,"before":2,"databases":["shop"],"if_plan":"0123456789abcdef"},` +
 		`"job":{"name":"report","set":{"command":"ok","cron":"@daily","timezone":"UTC","concurrency":"forbid","timeout_ns":60000000000}},` +
 		`"promote":{"from":"shop","release":1,"canary":"10%","anyway":false,"rehearse":"isolated"},"config":{"set":{"A":"b","REF":"${A}"},"templates":["REF"],"unset":["B"]},` +
 		`"link":{"to":"shop","variable":"URL","replace":false,"databases":["queue"],"pool":false}}`,
