@@ -23,7 +23,14 @@ import (
 var errTruncated = errors.New("the archive is truncated")
 
 // ErrDiskFull means that an archive does not fit on the disk.
-var ErrDiskFull = errors.New("the node's disk is full")
+var ErrDiskFull = errors.New("the node's disk has no room for it")
+
+const (
+	// reserveBytes is the free space that an import leaves to the node's databases and to paas.
+	reserveBytes = 64 << 20
+	// entryBytes is about what an entry takes besides its content, for its inode and its name.
+	entryBytes = 512
+)
 
 // importer writes the entries of an untrusted archive.
 type importer struct {
@@ -32,13 +39,16 @@ type importer struct {
 	folders *folderTimes
 	parent  string // of the previous entry, which cannot have replaced it
 	owned   bool   // whether the root has got an owner
+	// roomBytes is the rest of the budget for all entries. A small archive can expand to any size.
+	roomBytes int64
 }
 
 // Import fills an empty directory from an untrusted tar, which may be gzipped. The data is on disk when it returns.
 // After an error, the directory holds a part of it.
 //
 // Import refuses a truncated archive, devices, names and hard links that lead out of the directory, and entries below
-// a symbolic link. The target of a symbolic link is only text, and may be anything.
+// a symbolic link. The target of a symbolic link is only text, and may be anything. It returns ErrDiskFull before it
+// writes an entry that exceeds the free space.
 //
 // If the archive has no entry for the directory itself, that gets the owner and mode of like. If like is nil, it gets
 // the owner of the first entry.
@@ -52,7 +62,12 @@ func Import(dir string, from io.Reader, like fs.FileInfo) (mesh.ImportResult, er
 	if err != nil {
 		return mesh.ImportResult{}, err
 	}
-	m := &importer{root: root, folders: newFolderTimes(root), parent: ".", owned: like != nil}
+	var disk syscall.Statfs_t
+	if err := syscall.Statfs(dir, &disk); err != nil {
+		return mesh.ImportResult{}, fmt.Errorf("measure the free space: %w", err)
+	}
+	m := &importer{root: root, folders: newFolderTimes(root), parent: ".", owned: like != nil,
+		roomBytes: int64(disk.Bavail)*disk.Bsize - reserveBytes}
 	if like != nil {
 		stat := like.Sys().(*syscall.Stat_t)
 		if err := errors.Join(root.Lchown(".", int(stat.Uid), int(stat.Gid)), root.Chmod(".", like.Mode())); err != nil {
@@ -142,6 +157,10 @@ func (m *importer) addAll(in io.Reader) error {
 			return describe(err)
 		}
 		name := h.Name
+		if m.roomBytes -= entryBytes; h.Size > m.roomBytes {
+			return fmt.Errorf("entry %s: %w", cluster.Quote(name), ErrDiskFull)
+		}
+		m.roomBytes -= max(h.Size, 0)
 		if err := describe(m.add(h, entries)); errors.Is(err, errTruncated) {
 			return err
 		} else if err != nil {

@@ -262,3 +262,14 @@ func TestTimesOfDirectoriesNeedBoundedMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestImportRefusesASparseFileThatExceedsTheDiskBeforeWritingIt(t *testing.T) {
+	from, to := t.TempDir(), t.TempDir()
+	archive := shell(t, from, "truncate -s 15T huge; tar -cS huge")
+	if _, err := Import(to, strings.NewReader(archive), nil); !errors.Is(err, ErrDiskFull) {
+		t.Errorf("got %v", err)
+	}
+	if left := shell(t, to, "ls"); left != "" {
+		t.Errorf("it wrote %s", left)
+	}
+}
