@@ -21,7 +21,7 @@ const (
 	maxDuplicateBytes, messageBytes = 64 << 10, 64
 )
 
-var tagDirectiveRE = cluster.Pattern(`%TAG[ \t]+!`)
+var tagDirectiveRE = cluster.Pattern(`%TAG[ \t]+!\S*[ \t]+\S+`)
 
 // LimitError names the limit that a file exceeds.
 type LimitError string
@@ -33,8 +33,8 @@ func Parse(text string) (roots []*yaml.Node, err error) {
 	if countIndicators(text) > maxIndicators {
 		return nil, LimitError(fmt.Sprintf("it has more than %d commas, colons and other separators of values", maxIndicators))
 	}
-	if tagDirectiveRE().MatchString(text) { // each use would copy its prefix
-		return nil, LimitError("it has a %TAG directive")
+	if tagBytes(text) > MaxExpandedBytes {
+		return nil, LimitError(fmt.Sprintf("its %%TAG directives expand to more than %d MiB", MaxExpandedBytes>>20))
 	}
 	sizes := Sizes{}
 	var total Size
@@ -75,6 +75,15 @@ func countIndicators(text string) (n int) {
 		}
 	}
 	return n
+}
+
+// tagBytes bounds the size of the tags in text, each of which gets a copy of the prefix that a directive has declared.
+func tagBytes(text string) (bytes int) {
+	uses := strings.Count(text, "!")
+	for _, directive := range tagDirectiveRE().FindAllString(text, -1) {
+		bytes += len(directive) * uses
+	}
+	return bytes
 }
 
 // Size describes a node with its aliases expanded.

@@ -20,6 +20,7 @@ func TestInputBeyondALimitIsRefusedCheaply(t *testing.T) {
 		"documents":      {strings.Repeat("---\n", maxIndicators), "values"},
 		"cycle":          {"&a [*a]", "refer to themselves"},
 		"deep":           {strings.Repeat("[", 9000) + strings.Repeat("]", 9000), "levels deep"},
+		"directives":     {strings.Repeat("%TAG !a! x\n", 100_000) + "--- a", "%TAG"},
 		"tag prefix":     {"%TAG ! " + strings.Repeat("x", 1<<17) + "\n--- [" + strings.Repeat("!a 1,", 20_000) + "]", "%TAG"},
 	} {
 		var before, after runtime.MemStats
@@ -32,6 +33,13 @@ func TestInputBeyondALimitIsRefusedCheaply(t *testing.T) {
 			t.Errorf("%s: got %q after %d MiB", name, limit, allocatedMiB)
 		}
 		t.Log(name, time.Since(began), allocatedMiB, "MiB")
+	}
+}
+
+func TestATagDirectiveIsAccepted(t *testing.T) {
+	var got map[string]string
+	if err := Decode("%TAG !y! tag:yaml.org,2002:\n---\nport: !y!str 80\n", &got); err != nil || got["port"] != "80" {
+		t.Errorf("got %v, %v", got, err)
 	}
 }
 
