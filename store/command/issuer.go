@@ -24,15 +24,16 @@ func revokeOrphanedCredentials(b By, before *cluster.State, d *cluster.Draft) {
 }
 
 // assignIssuers finds the creators of the credentials from before cluster.LevelOrigins, which have only a name. A name
-// that a token without a user has, or that no user has, leaves the credential valid until it expires.
+// that a token without a user has leaves the credential valid until it expires. The credentials of a creator who is gone
+// are revoked.
 func assignIssuers(d *cluster.Draft) {
 	s, tokenNames := d.State(), map[string]bool{}
 	for t := range s.Tokens() {
 		tokenNames[t.Name] = tokenNames[t.Name] || t.User == ""
 	}
 	replaceIssuers(d, func(old cluster.Issuer, createdBy string) cluster.Issuer {
-		if u, err := s.User(cluster.UserOfActor(createdBy)); err == nil && !tokenNames[createdBy] {
-			return cluster.Issuer{User: u.Name}
+		if user := cluster.UserOfActor(createdBy); user.Validate() == nil && !tokenNames[createdBy] {
+			return cluster.Issuer{User: user}
 		}
 		return old
 	})

@@ -6,6 +6,24 @@ import (
 	"paas/cluster"
 )
 
+func TestAnUpgradeRevokesTheCredentialsOfRemovedUsers(t *testing.T) {
+	r, hash := newReplica(t), make([]byte, 32)
+	bootstrap := bootstrapCommand()
+	bootstrap.Settings.FeatureLevel = cluster.LevelOrigins - 1
+	r.must(bootstrap, CreateUser{By: by(1), User: cluster.User{Name: "boss", Rights: cluster.Rights{Role: cluster.RoleOwner}}},
+		CreateToken{By: by(1), Token: cluster.Token{ID: "0000000000b1", Hash: hash, Name: "robot", Scope: cluster.ScopeAdmin}})
+	joins := map[cluster.TokenID]string{"0000000000a1": "removed", "0000000000a2": "boss", "0000000000a3": "robot"}
+	for id, creator := range joins {
+		r.must(CreateJoin{By: By{Actor: creator, At: by(2).At}, Join: cluster.Join{ID: id, Hash: hash, CreatedBy: creator, ExpiresAt: by(99).At}})
+	}
+	r.must(RaiseFeatureLevel{By: by(3), Level: cluster.LevelOrigins})
+	for id, creator := range joins {
+		if _, err := r.state.Join(id); (err != nil) != (creator == "removed") {
+			t.Errorf("the join token of %s: got %v", creator, err)
+		}
+	}
+}
+
 func TestCredentialsEndWithTheRoleOfTheirCreator(t *testing.T) {
 	const invitation, agent, server = "0000000000a1", "0000000000a2", "0000000000a3"
 	setRole := func(role cluster.Role) Command { return UpdateUser{By: by(5), Name: "ann", Role: &role} }
