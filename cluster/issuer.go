@@ -7,7 +7,7 @@ import (
 )
 
 // Issuer is the creator of an invitation or a join token, which is valid only while its creator could still issue it.
-// The zero value means that the credential depends on nobody.
+// The zero value means that the credential has no creator to depend on.
 type Issuer struct {
 	User UserName `json:"user,omitempty"`
 	// Token is set for a creator that is no user. For a CI job, it is the job's rule.

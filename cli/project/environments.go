@@ -24,7 +24,8 @@ func cloneVerb() *command.Verb {
 			"files that --inherit names, and those that point to the project's own services. After a failure,\n" +
 			"run it again.",
 		Flags: []cli.Flag{command.YesFlag(), planOnlyFlag(),
-			&cli.StringSliceFlag{Name: "inherit", Usage: "`NAME`: a variable, generated secret, file or directory to copy; * matches any part of a variable's name; repeatable"},
+			&cli.StringSliceFlag{Name: "inherit",
+				Usage: "`NAME`: a variable, generated secret, file or directory to copy; * matches any part of a variable's name; repeatable"},
 			&cli.BoolFlag{Name: "copy-data", Usage: "fill the databases and volumes from their latest backups"}},
 		Examples: []string{"paas projects clone shop staging", "paas projects clone shop staging --inherit SENTRY_DSN --copy-data"}}
 }
