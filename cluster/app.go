@@ -82,6 +82,8 @@ type App struct {
 	Updates *ImageUpdates `json:"-" cbor:"updates,omitempty"`
 	// Rejections identify the code that was rolled back and has not served since, from LevelOrigins on.
 	Rejections []Rejection `json:"-" cbor:"rejections,omitempty"`
+	// Reverted is the latest rollback of what the project's Git source has set, or nil. It needs LevelOrigins.
+	Reverted *RevertedCommit `json:"-" cbor:"reverted,omitempty"`
 	// DataRollback is the latest rollback with data, or nil.
 	DataRollback *DataRollback `json:"-" cbor:"data_rollback,omitempty"`
 	// Ports are the app's public ports, sorted by protocol and number.

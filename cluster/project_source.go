@@ -18,6 +18,8 @@ type ProjectSource struct {
 	Uses []string `json:"uses,omitempty"`
 	// Approval is nil unless the last commit needs one.
 	Approval *Approval `json:"approval,omitempty"`
+	// Services has what the source has last applied to each service, by its name. It needs LevelOrigins.
+	Services map[string]AppliedService `json:"-" cbor:"services,omitempty"`
 }
 
 // Approval describes what a commit would do beyond changing code.

@@ -37,6 +37,9 @@ func (m *Manager) ApplyCommit(ctx context.Context, name cluster.ProjectName, com
 	if out.Revision, out.Uses = c.revision, slices.Sorted(maps.Keys(c.uses)); err != nil {
 		return out, err
 	}
+	if m.Store.State().Settings().FeatureLevel >= cluster.LevelOrigins {
+		out.Services = c.applied
+	}
 	return out, retryStale(func() error {
 		plan, reasons, err := c.judge(ctx)
 		if err != nil {
@@ -49,6 +52,8 @@ func (m *Manager) ApplyCommit(ctx context.Context, name cluster.ProjectName, com
 				return err
 			}
 			reasons = append(reasons, late.Texts()...)
+		} else if err := c.applyAroundRollbacks(ctx, plan); err != nil {
+			return err
 		}
 		out.Approval = &cluster.Approval{ID: c.approvalID(reasons), Commit: commit.Commit, Reasons: reasons}
 		return nil
@@ -70,7 +75,13 @@ func (c *checkout) judge(ctx context.Context) (*api.ProjectPlan, []string, error
 	if err != nil {
 		return nil, nil, err
 	}
-	if reasons := plan.Effects.Risks().Texts(); reasons != nil {
+	reasons := plan.Effects.Risks().Texts()
+	for _, s := range c.rolledBack(plan) {
+		if !slices.ContainsFunc(plan.Effects, func(e effect.Effect) bool { return e.Kind == effect.Regresses && e.App == s.App }) {
+			reasons = append(reasons, "undoes the rollback of "+string(s.App))
+		}
+	}
+	if reasons != nil {
 		return plan, reasons, nil
 	}
 	own, err := c.plan(control.AsMemberOf(ctx, st, plan.Project, cluster.RoleDeveloper))

@@ -56,6 +56,8 @@ type checkout struct {
 	// revision is that of the shared variables, and uses has the names that the files have looked up.
 	revision uint64
 	uses     map[string]bool
+	// applied has the services that are known to match the files, by name.
+	applied map[string]cluster.AppliedService
 }
 
 // unpack returns a checkout that has not been read yet. The caller must close it.
@@ -64,7 +66,7 @@ func (m *Manager) unpack(ctx context.Context, commit pipeline.Source) (*checkout
 	if err != nil {
 		return nil, fmt.Errorf("create a directory for the commit: %w", err)
 	}
-	c := &checkout{Manager: m, commit: commit, dir: dir, uses: map[string]bool{}}
+	c := &checkout{Manager: m, commit: commit, dir: dir, uses: map[string]bool{}, applied: map[string]cluster.AppliedService{}}
 	if err := commit.Tree(ctx, dir); err != nil {
 		c.close()
 		return nil, err
@@ -112,6 +114,11 @@ func (c *checkout) plan(ctx context.Context) (*api.ProjectPlan, error) {
 // apply carries out a plan. After a failure, its error names the services that were released.
 func (c *checkout) apply(ctx context.Context, r *control.Report, plan *api.ProjectPlan) error {
 	released, err := project.Apply(ctx, commitClient{c.config.Projects.Client(), c.commit}, c.file, plan, r.Prefixed)
+	for _, s := range plan.Services {
+		if s.Action == api.ActionKeep || released[s.Service] != 0 || err == nil && s.Action != api.ActionDestroy {
+			c.recordApplied(s.Service, max(s.Latest, released[s.Service]))
+		}
+	}
 	if e, ours := errors.AsType[*cluster.Error](err); ours && len(released) > 0 {
 		named := *e
 		named.Message = fmt.Sprintf("%s (released: %s)", e.Message, strings.Join(slices.Sorted(maps.Keys(released)), ", "))

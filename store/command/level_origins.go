@@ -19,6 +19,9 @@ func migrateOrigins(b By, d *cluster.Draft) {
 			if previous != nil {
 				app.Rejections = app.RejectionsAfter(previous, r)
 			}
+			if previous != nil && r.Version == app.Current && followsLastCommit(s, found, r) {
+				app.Reverted = revertedAfter(s, &app, previous, r)
+			}
 			previous = r
 		}
 		// The file's allowlist has replaced an older one, which must not return in its place.
@@ -27,7 +30,7 @@ func migrateOrigins(b By, d *cluster.Draft) {
 			app.OwnTraffic = new(*app.OwnTraffic)
 			app.OwnTraffic.Allow = nil
 		}
-		if app.Rejections != nil || app.OwnTraffic != found.OwnTraffic {
+		if app.Rejections != nil || app.Reverted != nil || app.OwnTraffic != found.OwnTraffic {
 			d.PutApp(app)
 		}
 	}
@@ -38,4 +41,10 @@ func migrateOrigins(b By, d *cluster.Draft) {
 			d.PutProject(p)
 		}
 	}
+}
+
+// followsLastCommit reports whether a release of a service is newer than the last commit of its project's source.
+func followsLastCommit(s *cluster.State, app *cluster.App, r *cluster.Release) bool {
+	p := s.ProjectOf(app)
+	return p != nil && p.Source != nil && p.Source.Last != nil && r.CreatedAt.After(p.Source.Last.At)
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -35,6 +36,9 @@ type AppliedCommit struct {
 	Uses     []string `cbor:",omitempty"`
 	// Approval is set if the commit is held.
 	Approval *cluster.Approval `cbor:",omitempty"`
+	// Services has the services that match the files, also if the commit is held or has failed. It needs
+	// cluster.LevelOrigins.
+	Services map[string]cluster.AppliedService `cbor:",omitempty"`
 }
 
 // recordInProject completes the record of a project's commit. An approval ends with its commit.
@@ -48,6 +52,12 @@ func (c RecordSource) recordInProject(d *cluster.Draft) {
 	if a := c.Applied; a != nil {
 		if s.Uses = a.Uses; a.Approval != nil {
 			s.Approval = a.Approval
+		}
+		if len(a.Services) > 0 {
+			s.Services = cluster.CloneConfig(s.Services)
+			members := d.State().Members(c.Project)
+			maps.DeleteFunc(s.Services, func(name string, _ cluster.AppliedService) bool { return members[name] == nil })
+			maps.Copy(s.Services, a.Services)
 		}
 		changed := func(key string) bool { v, set := p.Config[key]; return !set || v.Shared > a.Revision }
 		if c.Last.State.Ended() && a.Revision != p.Revision && slices.ContainsFunc(a.Uses, changed) {

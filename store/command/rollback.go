@@ -248,10 +248,10 @@ func skipTrial(d *cluster.Draft, id cluster.DeploymentID) {
 	}
 }
 
-// recordRejection updates the rejections of an app whose current release has just replaced previous.
+// recordRejection updates what an app was rolled back from, once its current release has replaced previous.
 func recordRejection(s *cluster.State, app *cluster.App, previous cluster.ReleaseVersion) {
 	was, _ := s.Release(app.Name, previous)
 	if now, err := s.Release(app.Name, app.Current); err == nil && was != nil && s.Settings().FeatureLevel >= cluster.LevelOrigins {
-		app.Rejections = app.RejectionsAfter(was, now)
+		app.Rejections, app.Reverted = app.RejectionsAfter(was, now), revertedAfter(s, app, was, now)
 	}
 }
