@@ -38,6 +38,8 @@ type ConfigKey struct {
 	Links []string `json:"links,omitempty"`
 	// Fingerprint changes with the value, and does not reveal it. Only the list of a project's variables has it.
 	Fingerprint string `json:"fingerprint,omitempty"`
+	// Warning names the services that keep an earlier value of a shared variable, and what to do about it.
+	Warning string `json:"warning,omitempty"`
 }
 
 // ConfigValue is a revealed variable.

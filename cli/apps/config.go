@@ -71,6 +71,11 @@ func listConfig(ctx context.Context, in *command.Invocation) error {
 			return
 		}
 		printKeys(o, list.Keys)
+		for _, k := range list.Keys {
+			if k.Warning != "" {
+				o.Warnf("%s", k.Warning)
+			}
+		}
 		if o.OutTTY {
 			o.Next("paas config get "+list.Keys[0].Key+of, "paas config export"+of)
 		}

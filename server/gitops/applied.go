@@ -1,8 +1,10 @@
 package gitops
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"slices"
 
 	"paas/api"
@@ -12,9 +14,47 @@ import (
 	"paas/store/command"
 )
 
-// recordApplied notes that a service matches the files, with its latest release.
-func (c *checkout) recordApplied(service string, latest cluster.ReleaseVersion) {
-	c.applied[service] = cluster.AppliedService{Commit: c.commit.Commit, Release: latest}
+// minCopyBytes is the length from which a value is copied into a service as it is. A shorter one may be a number, a size or
+// a switch, which the translation converts.
+const minCopyBytes = 8
+
+// copies returns cluster.AppliedService.Shared for each service. The translation does not tell which service has looked a
+// variable up, so a variable counts for all of them, unless its value occurs in some.
+func (c *checkout) copies() map[string]map[string]uint64 {
+	services, all := c.file.Project.Services, map[string]map[string]uint64{}
+	texts := make([][]byte, len(services))
+	for i, s := range services {
+		texts[i] = textOf(s)
+	}
+	for key := range c.uses {
+		value := c.values[key].Reveal()
+		quoted, _ := json.Marshal(value) // a string always encodes
+		has := func(text []byte) bool {
+			return bytes.Contains(text, []byte(value)) || bytes.Contains(text, quoted[1:len(quoted)-1])
+		}
+		everywhere := len(value) < minCopyBytes || !slices.ContainsFunc(texts, has)
+		for i, s := range services {
+			if everywhere || has(texts[i]) {
+				if all[s.Name] == nil {
+					all[s.Name] = map[string]uint64{}
+				}
+				all[s.Name][key] = c.shared[key].Shared
+			}
+		}
+	}
+	return all
+}
+
+// textOf returns a service as JSON, followed by the contents that JSON has in base64.
+func textOf(s api.ProjectService) []byte {
+	text, _ := json.Marshal(s) // clients send it as JSON
+	for _, f := range s.Files {
+		text = append(text, f.Content...)
+	}
+	for _, secret := range cmp.Or(s.Build, &api.ServiceBuild{}).Secrets {
+		text = append(text, secret...)
+	}
+	return text
 }
 
 // rolledBack returns the services that a plan would release again, although a user has rolled them back since the source

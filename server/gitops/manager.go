@@ -56,6 +56,9 @@ type checkout struct {
 	// revision is that of the shared variables, and uses has the names that the files have looked up.
 	revision uint64
 	uses     map[string]bool
+	// shared has the project's variables as they were read, and values their plaintext.
+	shared map[string]cluster.Secret
+	values map[string]cluster.Redacted
 	// applied has the services that are known to match the files, by name.
 	applied map[string]cluster.AppliedService
 }
@@ -98,7 +101,7 @@ func (c *checkout) read(ctx context.Context, name cluster.ProjectName, files []s
 			o.Deployed.Apps = append(o.Deployed.Apps, api.AppInfo{App: *app})
 		}
 	}
-	c.revision = p.Revision
+	c.revision, c.shared, c.values = p.Revision, p.Config, shared
 	if c.file, err = compose.LoadTree(ctx, o); err != nil {
 		return err
 	}
@@ -114,9 +117,11 @@ func (c *checkout) plan(ctx context.Context) (*api.ProjectPlan, error) {
 // apply carries out a plan. After a failure, its error names the services that were released.
 func (c *checkout) apply(ctx context.Context, r *control.Report, plan *api.ProjectPlan) error {
 	released, err := project.Apply(ctx, commitClient{c.config.Projects.Client(), c.commit}, c.file, plan, r.Prefixed)
+	copies := c.copies()
 	for _, s := range plan.Services {
 		if s.Action == api.ActionKeep || released[s.Service] != 0 || err == nil && s.Action != api.ActionDestroy {
-			c.recordApplied(s.Service, max(s.Latest, released[s.Service]))
+			c.applied[s.Service] = cluster.AppliedService{Commit: c.commit.Commit, Release: max(s.Latest, released[s.Service]),
+				Shared: copies[s.Service]}
 		}
 	}
 	if e, ours := errors.AsType[*cluster.Error](err); ours && len(released) > 0 {

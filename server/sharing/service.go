@@ -38,13 +38,14 @@ func (m *Manager) Part() control.Part {
 }
 
 func (m *Manager) ProjectConfig(ctx context.Context, name cluster.ProjectName) ([]api.ConfigKey, error) {
-	_, p, err := m.FindProject(ctx, name, cluster.RoleViewer)
+	st, p, err := m.FindProject(ctx, name, cluster.RoleViewer)
 	if err != nil {
 		return nil, err
 	}
-	keys := []api.ConfigKey{}
+	keys, stale := []api.ConfigKey{}, staleWarnings(st, p)
 	for _, key := range slices.Sorted(maps.Keys(p.Config)) {
-		keys = append(keys, api.ConfigKey{Key: key, Project: name, Refers: p.Config[key].Refers, Fingerprint: p.Config[key].String()})
+		keys = append(keys, api.ConfigKey{Key: key, Project: name, Refers: p.Config[key].Refers, Fingerprint: p.Config[key].String(),
+			Warning: stale[key]})
 	}
 	return keys, nil
 }
@@ -117,8 +118,11 @@ func (m *Manager) WatchProjectConfig(ctx context.Context, name cluster.ProjectNa
 		}
 		warnOfOwnValues(r, m.Store.State().LookupApp(app.Name), p)
 	}
-	res := &api.DeployResult{}
-	r.Done("all apps of "+string(name)+" have the shared variables", res)
+	res, text := &api.DeployResult{}, "all apps of "+string(name)+" have the shared variables"
+	if warnOfStaleCopies(r, m.Store.State(), name) {
+		text = "the shared variables of " + string(name) + " are set, but its Compose file was not applied with them"
+	}
+	r.Done(text, res)
 	return res, nil
 }
 
@@ -131,7 +135,7 @@ func warnOfOwnValues(r *control.Report, app *cluster.App, p cluster.Project) {
 		}
 		if app.Project == nil || app.Project.Adopted {
 			r.Warn(fmt.Sprintf("%s keeps its own value of %s", app.Name, key))
-		} else if p.Source == nil { // a source has applied its file again
+		} else if p.Source == nil { // warnOfStaleCopies covers the file of a source
 			r.Warn(fmt.Sprintf("%s keeps its own value of %s; if its Compose file sets that, push or apply the file again", app.Name, key))
 		}
 	}
