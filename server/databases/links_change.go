@@ -1,8 +1,10 @@
 package databases
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"paas/api"
 	"paas/cluster"
@@ -81,7 +83,8 @@ func (c *linkChange) ownURL(key string, now cluster.Redacted) cluster.Redacted {
 }
 
 // followers returns the Resolver after the change, and the new values of the variables that refer to the link, or to the
-// one that it replaces. It takes over the additional databases of that one.
+// one that it replaces. It takes over the additional databases of that one. A shared variable that moves becomes the app's
+// own, because the other apps of the project keep their database.
 func (c *linkChange) followers() (*datarefs.Resolver, datarefs.Values, error) {
 	before, err := datarefs.NewResolver(c.Plane, c.st, c.app)
 	if err != nil {
@@ -91,7 +94,6 @@ func (c *linkChange) followers() (*datarefs.Resolver, datarefs.Values, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	maps.DeleteFunc(have, func(key string, _ datarefs.Value) bool { return c.app.Config[key].Shared != 0 })
 	old, replaces := before.Replaced(have, c.link.Variable, c.st.LookupApp(c.link.To))
 	for _, name := range old.Databases {
 		if have[cluster.DatabaseVariable(name)].Uses(old.Host) && !slices.Contains(c.link.Databases, name) {
@@ -102,9 +104,26 @@ func (c *linkChange) followers() (*datarefs.Resolver, datarefs.Values, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	changed := after.Refresh(have, c.link.Host)
-	if maps.Copy(have, changed); replaces {
-		maps.Copy(changed, after.Move(have, old.Host, c.link.Host))
+	own := maps.Clone(have)
+	maps.DeleteFunc(own, func(key string, _ datarefs.Value) bool { return c.app.Config[key].Shared != 0 })
+	changed := after.Refresh(own, c.link.Host)
+	if !replaces {
+		return after, changed, nil
 	}
-	return after, changed, nil
+	maps.Copy(have, changed)
+	maps.Copy(changed, after.Move(have, old.Host, c.link.Host))
+	return after, changed, c.checkFiles(after, old)
+}
+
+// checkFiles refuses to replace the link old if a mounted file would stay with its database. Only the Compose file writes
+// those, and its next apply or a rollback would bring the old content back.
+func (c *linkChange) checkFiles(after *datarefs.Resolver, old cluster.Link) error {
+	paths, err := after.FilesLeftAt(old.Host, c.link.Host)
+	if err != nil || paths == nil || !c.request.Replace { // the store refuses a request without Replace
+		return err
+	}
+	return cluster.Conflict("link", "app %s was not linked to %s", c.app.Name, c.link.To).
+		Because("its variables would move, but its mounted %s would stay with %s", strings.Join(paths, ", "), old.To).
+		WithHint(fmt.Sprintf("change the database in the Compose file, which moves both, and run: paas apply\n"+
+			"or add a second link: paas link %s %s --as NAME", c.app.Name, c.link.To))
 }

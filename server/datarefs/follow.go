@@ -30,6 +30,24 @@ func (r *Resolver) Move(values Values, from, to cluster.Hostname) Values {
 	})
 }
 
+// FilesLeftAt returns the mounted files of the current release that Move would have to change, sorted. A file that names
+// the database at to already is meant to have both.
+func (r *Resolver) FilesLeftAt(from, to cluster.Hostname) ([]string, error) {
+	current, err := r.st.Release(r.app.Name, r.app.Current)
+	if err != nil {
+		return nil, nil // an app without a release has no files
+	}
+	files, err := r.valuesOf(&cluster.Release{Files: current.Files})
+	var paths []string
+	for path, moved := range r.Move(files, from, to) {
+		if moved.Text() != files[path].Text() && !files[path].has(to, cluster.PartHost) {
+			paths = append(paths, path)
+		}
+	}
+	slices.Sort(paths)
+	return paths, err
+}
+
 func (t *target) refill(p *piece) {
 	next := t.resolve(p.to.Database, p.to.Part)
 	p.text, p.to = next.text, next.to

@@ -65,7 +65,7 @@ func (p *pass) linkURL(s *service, l link) (datarefs.Value, error) {
 }
 
 // followers returns the new values of the variables that were set by command, and refer to a database that the file
-// replaces with another. inFile has the variables that the file sets or removes.
+// replaces with another. A shared one becomes the service's own. inFile has the variables that the file sets or removes.
 func (p *pass) followers(s *service, refs *datarefs.Resolver, have datarefs.Values, inFile []string) (datarefs.Values, error) {
 	app, all := p.app(s), datarefs.Values{}
 	links, _ := p.links(s) // wantedConfig has reported its error
@@ -77,7 +77,7 @@ func (p *pass) followers(s *service, refs *datarefs.Resolver, have datarefs.Valu
 		for key, value := range refs.Move(have, old.Host, l.host) {
 			additional := slices.ContainsFunc(value.Parts(), func(to cluster.LinkPart) bool { return to.Database != "" })
 			switch {
-			case slices.Contains(inFile, key), app.Config[key].Shared != 0:
+			case slices.Contains(inFile, key):
 			case additional, slices.Contains(old.Variables(), key): // an apply creates no additional database
 				return nil, cluster.Conflict("link", "%s cannot move to %s", l.variable, l.to.Name).Because("%s would stay with %s", key, old.To).
 					WithHint(fmt.Sprintf("once that database exists, move all variables first: paas link %s %s --replace", app.Name, l.to.Name))

@@ -116,7 +116,7 @@ func (m *Manager) WatchProjectConfig(ctx context.Context, name cluster.ProjectNa
 			r.Failed(e, deploy.LogOf(err))
 			return nil, e
 		}
-		warnOfOwnValues(r, m.Store.State().LookupApp(app.Name), p)
+		warnOfOwnValues(r, m.Store.State(), app.Name, p)
 	}
 	res, text := &api.DeployResult{}, "all apps of "+string(name)+" have the shared variables"
 	if warnOfStaleCopies(r, m.Store.State(), name) {
@@ -126,14 +126,15 @@ func (m *Manager) WatchProjectConfig(ctx context.Context, name cluster.ProjectNa
 	return res, nil
 }
 
-// warnOfOwnValues names the variables of p's last change that an app overrides. app may be nil.
-func warnOfOwnValues(r *control.Report, app *cluster.App, p cluster.Project) {
+// warnOfOwnValues names the variables of p's last change that an app overrides. The app may be gone.
+func warnOfOwnValues(r *control.Report, st *cluster.State, name cluster.AppName, p cluster.Project) {
+	app := st.LookupApp(name)
 	for _, key := range slices.Sorted(maps.Keys(p.Config)) {
 		own, set := cmp.Or(app, &cluster.App{}).Config[key]
 		if !set || own.Shared != 0 || p.Config[key].Shared != p.Revision {
 			continue
 		}
-		if app.Project == nil || app.Project.Adopted {
+		if app.Project == nil || app.Project.Adopted || !slices.Contains(st.FileKeys(app), key) {
 			r.Warn(fmt.Sprintf("%s keeps its own value of %s", app.Name, key))
 		} else if p.Source == nil { // warnOfStaleCopies covers the file of a source
 			r.Warn(fmt.Sprintf("%s keeps its own value of %s; if its Compose file sets that, push or apply the file again", app.Name, key))
