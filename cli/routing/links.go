@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -139,14 +140,23 @@ func unlinkApp(ctx context.Context, in *command.Invocation) error {
 	if in.Bool("dry-run") {
 		return in.DryRun(ctx, api.PreviewRequest{Unlink: to})
 	}
+	before, err := in.Client.App(ctx, in.App)
+	if err != nil {
+		return err
+	}
+	link, _ := before.LinkTo(to)
+	variables := before.VariablesOf(link)
 	if !in.Bool("now") && !in.Bool("detach") {
-		if err := releaseWithout(ctx, in, to); err != nil {
+		if err := releaseWithout(ctx, in, to, variables); err != nil {
 			return err
 		}
 	}
 	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) { return in.Client.Unlink(ctx, in.App, to) })
 	if err != nil {
 		return err
+	}
+	if before.Project != nil {
+		warnOfSharedValues(ctx, in, variables)
 	}
 	text := string(in.App) + " unlinked from " + string(to)
 	if app, err := in.Client.App(ctx, in.App); err == nil { // the link has changed either way
@@ -160,14 +170,21 @@ func unlinkApp(ctx context.Context, in *command.Invocation) error {
 	return finishLink(ctx, in, res, text)
 }
 
-// releaseWithout deploys a release without the link's variable, so that removing the link fails no request.
-func releaseWithout(ctx context.Context, in *command.Invocation, to cluster.AppName) error {
-	app, err := in.Client.App(ctx, in.App)
-	if err != nil {
-		return err
+// warnOfSharedValues names those variables of a removed link for which the app now has the value of its project.
+func warnOfSharedValues(ctx context.Context, in *command.Invocation, variables []string) {
+	list, err := in.Client.Config(ctx, in.App)
+	if err != nil { // the link has changed either way
+		return
 	}
-	link, _ := app.LinkTo(to)
-	variables := app.VariablesOf(link)
+	for _, k := range list.Keys {
+		if k.Project != "" && slices.Contains(variables, k.Key) {
+			in.Out.Warnf("%s now gets the shared %s of project %s instead", in.App, k.Key, k.Project)
+		}
+	}
+}
+
+// releaseWithout deploys a release without the link's variable, so that removing the link fails no request.
+func releaseWithout(ctx context.Context, in *command.Invocation, to cluster.AppName, variables []string) error {
 	if len(variables) == 0 {
 		return nil
 	}

@@ -182,11 +182,20 @@ func (s linkService) decideUnlink(ctx context.Context, to cluster.AppName) deplo
 			return change, err
 		}
 		links, err := refs.Links()
-		for i, l := range links {
-			if l.To == to {
-				change.Keep = slices.DeleteFunc(app.VariablesOf(app.Links[i]), func(key string) bool { return slices.Contains(l.Variables(), key) })
+		i := slices.IndexFunc(links, func(l cluster.Link) bool { return l.To == to })
+		if err != nil || i < 0 {
+			return change, err
+		}
+		var unset []string
+		for _, key := range app.VariablesOf(app.Links[i]) {
+			if slices.Contains(links[i].Variables(), key) && app.Config[key].Shared == 0 {
+				unset = append(unset, key)
+			} else {
+				change.Keep = append(change.Keep, key)
 			}
 		}
+		// The app would otherwise get these with the project's next change, which does not name them.
+		change.Shared, _, err = s.Plane.FallBackToShared(st, app, nil, unset)
 		return change, err
 	}
 }

@@ -219,10 +219,12 @@ type UnlinkApp struct {
 	App, To cluster.AppName
 	// Keep lists variables of the link that stay, because a user has given them another address.
 	Keep []string `cbor:",omitempty"`
+	// Shared has the project's values for variables of the link, sealed for the app. They take the place of the link's.
+	Shared map[string]cluster.Secret `cbor:",omitempty"`
 }
 
 func (c UnlinkApp) fieldLevel() int {
-	if len(c.Keep) > 0 {
+	if len(c.Keep)+len(c.Shared) > 0 {
 		return cluster.LevelOrigins
 	}
 	return 0
@@ -246,11 +248,14 @@ func (c UnlinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	d.PutApp(app)
 	c.event(d, cluster.Event{Action: "link.removed", App: c.App, Target: string(c.To), Text: text})
-	unset := slices.DeleteFunc(app.VariablesOf(link), func(key string) bool { return slices.Contains(c.Keep, key) })
-	if len(unset) == 0 {
+	unset := slices.DeleteFunc(app.VariablesOf(link), func(key string) bool {
+		_, replaced := c.Shared[key]
+		return replaced || slices.Contains(c.Keep, key)
+	})
+	if len(unset)+len(c.Shared) == 0 {
 		return Outcome{}, nil
 	}
-	return ChangeConfig{By: c.By, App: c.App, Unset: unset}.apply(d)
+	return ChangeConfig{By: c.By, App: c.App, Set: c.Shared, Unset: unset}.apply(d)
 }
 
 // withoutLink returns a copy of links without the one to an app; nil if none is left.

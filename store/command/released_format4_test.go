@@ -21,6 +21,7 @@ var addedSinceFormat4 = map[string]string{
 	"cluster.App.successor":        "it is set from level 6 on",
 	"command.LinkApp.Followers":    "it needs level 6",
 	"command.UnlinkApp.Keep":       "it needs level 6",
+	"command.UnlinkApp.Shared":     "it needs level 6",
 	"command.RenewedValue.Release": "it needs level 6",
 
 	"cluster.Join.issuer":        "Downgrade removes it below level 6",
