@@ -49,6 +49,16 @@ type Rollback struct {
 type KeptVariable struct {
 	Name   string `json:"name"`
 	Reason string `json:"reason"`
+	// Unset marks a variable that the app does not have, and does not get back.
+	Unset bool `json:"unset,omitempty"`
+}
+
+// Text returns what a preview shows after the variable's name.
+func (k KeptVariable) Text() string {
+	if k.Unset {
+		return "remains unset, because " + k.Reason
+	}
+	return "keeps its value, because " + k.Reason
 }
 
 // DataMove is a change after which an app uses another database or volume. It needs a confirmation of its own.

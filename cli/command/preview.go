@@ -48,7 +48,7 @@ func PreviewLines(p *api.Preview) (lines []string) {
 		line(c.Sign(), c.Subject, c.Text)
 	}
 	for _, k := range p.Kept {
-		line("=", "env", k.Name+" stays, because "+k.Reason)
+		line("=", "env", k.Name+" "+k.Text())
 	}
 	for _, text := range api.Risks(p.Effects, p.Moves) {
 		line("!", "effect", text)

@@ -14,7 +14,7 @@ import (
 // Kept returns the variables that must stay as they are when the app returns to the release old, sorted.
 func (r *Resolver) Kept(old *cluster.Release) ([]api.KeptVariable, error) {
 	reasons, err := r.reasonsToKeep(old)
-	return listKept(reasons), err
+	return r.listKept(reasons), err
 }
 
 // KeptConfig is Kept for a rollback that keeps all variables. Those that the commands of old need still return if they
@@ -33,13 +33,14 @@ func (r *Resolver) KeptConfig(old *cluster.Release) ([]api.KeptVariable, error) 
 			reasons[d.Key] = cmp.Or(reasons[d.Key], "the current variables are kept")
 		}
 	}
-	return listKept(reasons), nil
+	return r.listKept(reasons), nil
 }
 
-func listKept(reasons map[string]string) (kept []api.KeptVariable) {
+func (r *Resolver) listKept(reasons map[string]string) (kept []api.KeptVariable) {
 	for _, key := range slices.Sorted(maps.Keys(reasons)) {
 		if reasons[key] != "" {
-			kept = append(kept, api.KeptVariable{Name: key, Reason: reasons[key]})
+			_, set := r.app.Config[key]
+			kept = append(kept, api.KeptVariable{Name: key, Reason: reasons[key], Unset: !set})
 		}
 	}
 	return kept
@@ -100,7 +101,7 @@ func (r *Resolver) reasonToKeep(key string, now, then Value) string {
 // returns to a database that the kept ones have left.
 func (r *Resolver) keepTogether(reasons map[string]string, now, then Values) {
 	stays, left := map[cluster.Hostname]string{}, map[cluster.Hostname]string{}
-	for _, k := range listKept(reasons) {
+	for _, k := range r.listKept(reasons) {
 		for _, host := range now[k.Name].hosts() {
 			if now[k.Name].isSeparate(host) {
 				stays[host] = k.Name

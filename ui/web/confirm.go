@@ -86,7 +86,7 @@ type Confirmation struct {
 func (c *Confirmation) ShowPreview(p *api.Preview) {
 	kept, warnings := Changes{Title: "Not rolled back"}, Changes{Title: "Warnings"}
 	for _, k := range p.Kept {
-		kept.Lines = append(kept.Lines, Change{Sign: "=", Name: k.Name, Text: "stays, because " + k.Reason})
+		kept.Lines = append(kept.Lines, Change{Sign: "=", Name: k.Name, Text: k.Text()})
 	}
 	for _, text := range p.Warnings {
 		warnings.Lines = append(warnings.Lines, Change{Sign: "!", Text: text})
