@@ -77,6 +77,7 @@ func (m *model) share(_ cluster.AppName, n int) error {
 		m.askCommit(name)
 		most++
 	}
+	kept := m.rolledBackVariables(name)
 	lacks := func(app *cluster.App) bool {
 		if slices.Contains(m.state().FileKeys(app), "SHARED") && m.lastCommit(name).State != cluster.CommitDeployed {
 			return false // the value that a commit has copied into a service changes with the next one that is deployed
@@ -94,7 +95,31 @@ func (m *model) share(_ cluster.AppName, n int) error {
 			return fmt.Errorf("%s has got %d releases", app.Name, n)
 		}
 	}
+	for app, had := range kept {
+		if _, has := m.current(app).Config["FROM_FILE"]; has != had {
+			return fmt.Errorf("the shared variable has undone the rollback of %s", app)
+		}
+	}
 	return nil
+}
+
+// rolledBackVariables returns the services in which a rollback since the last commit has added or removed FROM_FILE, and
+// whether they have it now.
+func (m *model) rolledBackVariables(name cluster.ProjectName) map[cluster.AppName]bool {
+	all, last := map[cluster.AppName]bool{}, m.lastCommit(name)
+	for _, app := range m.state().Members(name) {
+		now, err := m.state().Release(app.Name, app.Current)
+		was, missing := m.state().Release(app.Name, app.Current-1)
+		if err != nil || missing != nil || last.Commit == "" || now.RollbackOf == 0 || now.CreatedAt.Before(last.At) ||
+			was.RollbackOf != 0 || was.State != cluster.ReleaseSucceeded {
+			continue
+		}
+		_, had := was.Config["FROM_FILE"]
+		if _, has := now.Config["FROM_FILE"]; has != had {
+			all[app.Name] = has
+		}
+	}
+	return all
 }
 
 // recreateProject destroys the step's project, and keeps its volumes if n is odd. Unless it was an environment, it then

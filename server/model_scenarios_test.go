@@ -118,6 +118,8 @@ func projectScenarios() map[string]string {
 			push a commit @site/web allow shared; push a commit @ allow!; push a commit @ no-database!;
 			change the leader; push a broken commit; push a commit @ 1; roll back; share a variable;
 			look around @site/store 2; push a commit @site/web 3; approve the commit`,
+		"a shared variable undoes no rollback": `
+			push a commit @site/web shared; push a commit @ variable; roll back; share a variable; approve the commit`,
 		"a promotion repeats a migration, and keeps an update": `
 			apply @shop/web migrate; clone; open a window @shop/store; promote a project @shop/web 1 failing!;
 			promote a project @ 1`,
