@@ -20,6 +20,9 @@ type ProjectMember struct {
 	Revision int `json:"revision,omitempty"`
 	// Adopted marks an app that a user has added to the project. No file has it, and no apply destroys it.
 	Adopted bool `json:"adopted,omitempty"`
+	// Declared is set if the file defines the app's process, so that its first release needs a Declaration. It is stored from
+	// LevelOrigins on.
+	Declared bool `json:"-" cbor:"declared,omitempty"`
 	// Owned is what the file has set.
 	Owned Owned `json:"-" cbor:"owned"`
 	// Secrets names the secrets of the Project that the service uses, sorted.

@@ -108,11 +108,6 @@ func promotable(st *cluster.State, app *cluster.App, in api.Promote) (*cluster.R
 		return nil, cluster.Conflict("release_failed", refusal).Because("%s of %s is %s", rel.Version, from.Name, rel.State).
 			WithHint("choose a successful release: paas releases -a " + string(from.Name))
 	}
-	if m := app.Project; err == nil && rel.Declaration != nil && app.Latest == 0 && m != nil && !m.Adopted &&
-		from.Project != nil && from.Project.Service == m.Service {
-		return nil, cluster.Conflict("no_release", refusal).Because("%s does not have the settings of its Compose file yet", app.Name).
-			WithHint("finish its first apply: paas apply -p " + string(m.Name))
-	}
 	return rel, err
 }
 

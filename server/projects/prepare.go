@@ -92,7 +92,14 @@ func (p *pass) member(s *service) cluster.ProjectMember {
 	if p.st.Settings().FeatureLevel >= cluster.LevelProjectRevisions {
 		m.Revision = max(m.Revision, p.project.Revision)
 	}
+	m.Declared = s.declared() && p.st.Settings().FeatureLevel >= cluster.LevelOrigins
 	return m
+}
+
+// declared reports whether a file defines the service's process. The clone of an app without a release has no declaration
+// to copy, and waits for one like its original.
+func (s *service) declared() bool {
+	return s.Declaration != nil || s.CopyOf == nil && s.Original != nil && s.Original.Project.Declared
 }
 
 // create creates or adopts the app. Adoption alone is not a change, because nothing that runs is affected.

@@ -57,7 +57,7 @@ func (o Overrides) Complete(st *cluster.State, app *cluster.App) (Overrides, err
 		return o, cluster.Conflict("process", "nothing was deployed").
 			Because("the settings of a Compose service come from its file, and those of a review app from its parent")
 	}
-	return o, cmp.Or(o.Settings.Validate(), command.CheckLatest(app, o.IfLatest))
+	return o, cmp.Or(o.Settings.Validate(), command.CheckLatest(app, o.IfLatest), command.CheckDeclaration(st, app, o.Declaration))
 }
 
 // addTo sets the fields of a release that come from o.

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -44,7 +45,7 @@ func startRelease(b By, d *cluster.Draft, r cluster.Release, push *cluster.RefMo
 	if err != nil {
 		return Outcome{}, err
 	}
-	if err := r.ValidateFilePlacement(); err != nil {
+	if err := cmp.Or(CheckDeclaration(d.State(), found, r.Declaration), r.ValidateFilePlacement()); err != nil {
 		return Outcome{}, err
 	}
 	app := *found

@@ -133,6 +133,20 @@ func CheckLatest(app *cluster.App, latest *cluster.ReleaseVersion) error {
 		Because("its latest release is now %s", app.Latest).WithHint("review the new plan: paas plan")
 }
 
+// CheckDeclaration returns a KindConflict error if a release with declaration d would be the first of a Compose service, and
+// lack the settings of its file. Those reach the server only with an apply. A review app takes them from its parent.
+func CheckDeclaration(s *cluster.State, app *cluster.App, d *cluster.Declaration) error {
+	if app.IsReview() {
+		app = cmp.Or(s.RootOf(app), app)
+	}
+	if d != nil || app.Current != 0 || app.Project == nil || !app.Project.Declared {
+		return nil
+	}
+	return cluster.Conflict("no_release", "nothing was released").
+		Because("%s does not have the settings of its Compose file yet", app.Name).
+		WithHint("finish its first apply: paas apply -p " + string(app.Project.Name))
+}
+
 // changeConfig gives app a copy of its config with SetConfig and UnsetConfig applied.
 func (c CreateRelease) changeConfig(d *cluster.Draft, app *cluster.App) error {
 	change, old := ChangeConfig{By: c.By, App: c.App, Set: c.SetConfig, Unset: c.UnsetConfig}, app.Config

@@ -36,6 +36,7 @@ var addedSinceFormat4 = map[string]string{
 	"cluster.ProjectSource.services":      "it comes from AppliedCommit.Services",
 	"command.AppliedCommit.Services":      "its proposer checks the level",
 	"cluster.Secret.Overrides":            "releaseplan.MarkOverrides checks the level",
+	"cluster.ProjectMember.declared":      "its proposer checks the level",
 	"cluster.Project.id":                  "AssignProjectIDs checks the level",
 	"cluster.Project.former_configs":      "destroyProject checks the level",
 	"command.ChangeProjectConfig.Restore": "it names one of Project.FormerConfigs",
