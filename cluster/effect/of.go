@@ -25,6 +25,7 @@ func Of(d cluster.Diff, databases Databases) (List, error) {
 			c.compareAccess()
 			c.compareBorders()
 			c.compareData()
+			c.compareSize()
 			c.compareCode()
 			c.compareSettings()
 		case c.was.exists && c.was.app.Project != nil:

@@ -107,6 +107,39 @@ func TestEffectsFollowFromTheDifference(t *testing.T) {
 	}
 }
 
+func TestADatabaseIsResizedByItsPlanAndItsStandby(t *testing.T) {
+	state := func(old *cluster.State, version cluster.ReleaseVersion, memoryBytes int64, pair *cluster.Pair) *cluster.State {
+		d, db := old.Draft(old.Index()+1), &cluster.Service{Kind: "postgres"}
+		d.PutApp(cluster.App{Name: "db", Service: db, Current: version, Pair: pair})
+		d.PutRelease(cluster.Release{App: "db", Version: version,
+			Processes: map[cluster.ProcessType]cluster.Process{db.Process(): {MemoryBytes: memoryBytes}}})
+		return d.State()
+	}
+	empty := &cluster.State{}
+	alone, paired := state(empty, 1, 256<<20, nil), state(empty, 1, 256<<20, &cluster.Pair{})
+	ending := state(paired, 1, 256<<20, &cluster.Pair{Phase: cluster.PairEnding})
+	for _, c := range []struct {
+		before      *cluster.State
+		memoryBytes int64
+		pair        *cluster.Pair
+		want        string
+	}{
+		{empty, 256 << 20, nil, ""},
+		{alone, 256 << 20, nil, ""},
+		{alone, 512 << 20, nil, "changes the plan of database db: 256 MiB → 512 MiB"},
+		{alone, 256 << 20, &cluster.Pair{}, "changes the standby of database db: off → async"},
+		{paired, 256 << 20, &cluster.Pair{Sync: true}, "changes the standby of database db: async → sync"},
+		{paired, 256 << 20, &cluster.Pair{Phase: cluster.PairPromoting}, ""},
+		{paired, 256 << 20, &cluster.Pair{Phase: cluster.PairEnding}, "changes the standby of database db: async → off"},
+		{ending, 256 << 20, nil, ""},
+	} {
+		all, err := Of(state(c.before, 2, c.memoryBytes, c.pair).Since(c.before), nil)
+		if got := strings.Join(all.Texts(), "; "); err != nil || got != c.want {
+			t.Errorf("got %q, %v; want %q", got, err, c.want)
+		}
+	}
+}
+
 func TestOnlyAReplacementOfDataIsAMove(t *testing.T) {
 	x, y, outside := Data{Name: "x"}, Data{Name: "y"}, Data{Name: "an unmanaged database", Address: "secret.example.com"}
 	for _, c := range []struct {

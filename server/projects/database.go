@@ -50,8 +50,14 @@ func (p *pass) ensureDatabase(ctx context.Context, s *service) error {
 	if want == api.StandbyOff && p.actor.Restriction != "" {
 		return p.actor.Restriction.Refusal("remove a standby")
 	}
-	if p.resize(s, "standby", was, want); p.report == nil {
-		return nil
+	if s.record(change, "standby", "%s → %s", was, want); p.report == nil {
+		return p.foresee(func(d *cluster.Draft) {
+			app := *p.app(s)
+			if app.Pair = nil; want != api.StandbyOff {
+				app.Pair = &cluster.Pair{Sync: want == api.StandbySync}
+			}
+			d.PutApp(app)
+		})
 	}
 	_, err := p.config.Databases.ChangeStandby(ctx, s.plan.App, api.ChangeStandby{Action: want}, p.forward)
 	return err
@@ -89,7 +95,7 @@ func (p *pass) createDatabase(ctx context.Context, s *service) error {
 	}
 	if p.report != nil {
 		p.report.Step("Creating database %s", in.Name)
-		_, err := p.config.Databases.CreateService(ctx, in, p.forward)
+		_, err := p.config.Databases.CreateService(p.withStandbyConsent(ctx, in.Name), in, p.forward)
 		return err
 	}
 	create, release, err := p.config.Databases.DraftService(ctx, in)
@@ -168,10 +174,12 @@ func (p *pass) scaleDatabase(ctx context.Context, s *service) error {
 	if err != nil {
 		return err
 	}
-	p.resize(s, "plan", was.Name, plan.Name)
+	s.record(change, "plan", "%s → %s", was.Name, plan.Name)
 	if p.report == nil {
 		s.plan.Restart, s.plan.Downtime = true, scheduler.Downtime(p.st, p.st, app.Name, app.Service.Process()) != ""
-		return databases.RoomFor(p.st, app.Name, *app.Service, plan)
+		r := *p.current(s)
+		r.Processes, r.Rollout = recipe.Release(*app.Service, plan)
+		return cmp.Or(databases.RoomFor(p.st, app.Name, *app.Service, plan), p.foresee(func(d *cluster.Draft) { d.PutRelease(r) }))
 	}
 	res, err := p.config.Databases.ScaleService(ctx, app.Name, api.ScaleService{Plan: plan.Name})
 	if err != nil || res.Deployment == "" {

@@ -1,12 +1,14 @@
 package projects
 
 import (
-	"fmt"
+	"cmp"
+	"context"
 	"slices"
 
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/effect"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -23,11 +25,23 @@ func (p *pass) simulate(c command.Command) (err error) {
 	return err
 }
 
-// resize records a change of a managed database. That takes several steps on its node, so a plan cannot simulate it.
-func (p *pass) resize(s *service, subject, from, to string) {
-	s.record(change, subject, "%s → %s", from, to)
-	p.effects = append(p.effects, effect.Effect{Kind: effect.Resizes, App: s.plan.App, Subject: subject,
-		Text: fmt.Sprintf("changes the %s of database %s: %s → %s", subject, s.Name, from, to)})
+// foresee records the effects of a change that takes several steps on a database's nodes, so that a plan cannot run its
+// commands. result writes the records that those steps end with.
+func (p *pass) foresee(result func(*cluster.Draft)) error {
+	d := p.st.Draft(p.st.Index() + 1)
+	result(d)
+	found, err := effect.Of(d.State().Since(p.st), nil)
+	p.effects = append(p.effects, found...)
+	return err
+}
+
+// withStandbyConsent returns ctx for the creation of a database. Its standby is added in a later step, which the store cannot
+// tell from a change of an existing database.
+func (p *pass) withStandbyConsent(ctx context.Context, db cluster.AppName) context.Context {
+	given := cmp.Or(p.by.Terms, &effect.Terms{}).Consent
+	return control.WithConsent(ctx, func(e effect.Effect) bool {
+		return e.Kind == effect.Resizes && e.App == db || given != nil && given(e)
+	})
 }
 
 // noteProject adds what the user may not expect of a project of this name.
