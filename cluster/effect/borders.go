@@ -7,10 +7,13 @@ import (
 	"paas/cluster"
 )
 
-// compareBorders finds what a service newly reaches outside its project.
+// compareBorders finds an app that joins or leaves a project, and what a service newly reaches outside its project.
 func (c appChange) compareBorders() {
 	was, now := c.was.app.Project, c.now.app.Project
 	if now == nil {
+		if was != nil {
+			c.add(Leaves, "", "takes %s out of project %s", c.name, was.Name)
+		}
 		return
 	}
 	if c.was.exists && (was == nil || was.Adopted && !now.Adopted || was.Service != now.Service) {

@@ -96,6 +96,7 @@ func TestEffectsFollowFromTheDifference(t *testing.T) {
 		"another mount path":     {func(r *records) { r.volume.Path = "/other" }, "detaches-data"},
 		"no volume":              {func(r *records) { r.volume.Destroyed = true }, "detaches-data destroys"},
 		"no app":                 {func(r *records) { r.app.Destroying = true }, "destroys"},
+		"no project":             {func(r *records) { r.app.Project = nil }, "leaves"},
 		"rejected code":          {func(r *records) { r.release.Image.Digest = "bad" }, "regresses"},
 		"an older image":         {func(r *records) { r.release.Image.Digest, r.release.Prebuilt = "x", "wiki:1.2.2" }, "downgrades"},
 		"a newer image":          {func(r *records) { r.release.Image.Digest, r.release.Prebuilt = "x", "wiki:1.10.0" }, ""},

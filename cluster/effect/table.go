@@ -37,6 +37,7 @@ var table = map[Kind]Rule{
 	ReusesData:     {Allow, Ask, Refuse, Operator},
 	EndangersData:  {Allow, Ask, Refuse, Operator},
 	Destroys:       {Allow, Ask, Refuse, Unprotect},
+	Leaves:         {Allow, Ask, Refuse, Unprotect},
 	Resizes:        {Allow, Ask, Allow, Allow},
 	Extends:        {Allow, Ask, Allow, Allow},
 	Crosses:        {Ask, Ask, Refuse, Operator},

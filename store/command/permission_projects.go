@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"paas/cluster"
-	"paas/cluster/effect"
 )
 
 func (p permission) needProject(role cluster.Role, name cluster.ProjectName) error {
@@ -78,9 +77,7 @@ func (c AdoptApps) authorize(p permission) error {
 
 func (c LeaveProject) authorize(p permission) error {
 	if app := p.state.LookupApp(c.App); app != nil && app.Project != nil {
-		// The project loses the app and its data, as if it were destroyed.
-		loss := effect.Effect{Kind: effect.Destroys, Project: app.Project.Name, Text: "takes " + string(c.App) + " out of it"}
-		return cmp.Or(p.needProject(cluster.RoleOwner, app.Project.Name), p.checkProtected(loss))
+		return p.needProject(cluster.RoleOwner, app.Project.Name)
 	}
 	return p.need(cluster.RoleOwner, c.App)
 }
