@@ -5,7 +5,10 @@ import (
 	"testing"
 
 	"paas/api"
+	"paas/builder"
+	"paas/cluster"
 	"paas/cluster/effect"
+	"paas/server/deploy"
 )
 
 func TestTheStoreFindsTheResizeThatAPlanShows(t *testing.T) {
@@ -24,6 +27,20 @@ func TestTheStoreFindsTheResizeThatAPlanShows(t *testing.T) {
 		p, err := h.client.Preview(t.Context(), "shop-db", api.PreviewRequest{Rollback: &api.Rollback{To: 1}})
 		if h.must(err); !p.Effects.Covers(plan.Effects[0]) {
 			t.Errorf("the return to the former plan has the effects %v", p.Effects)
+		}
+	})
+}
+
+func TestNoConfirmationCoversANewVolumeAtADroppedMount(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHostWith(t, func(s *stubImages, _ builder.Config) (deploy.Images, error) { return taggedImages{s}, nil })
+		h.apply("services: {db: {image: 'other:1', volumes: ['data:/data']}}")
+		before, p := h.mountsOfApp("shop-db"), h.translate("services: {db: {image: 'vault:data'}}")
+		h.must(h.applySteps(p, 1))
+		_, err := h.client.ApplyService(t.Context(), "shop-db", api.ApplyService{Project: p.Name, Service: p.Services[0], IfRelease: 1, MoveData: true}, nil)
+		contains(t, wantKind(t, err, cluster.KindConflict, "data_move").Hint, "mount that volume or a new one at /data")
+		if got := h.mountsOfApp("shop-db"); got != before {
+			t.Errorf("the mounts are %s", got)
 		}
 	})
 }

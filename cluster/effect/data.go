@@ -165,7 +165,13 @@ func (c appChange) compareMounts() {
 	unmounted := slices.IndexFunc(declares, func(at string) bool { return now[at].Name == "" && !slices.Contains(declared, at) })
 	for _, at := range slices.Sorted(maps.Keys(was)) {
 		dropped := written[at].Name != "" && slices.Contains(declared, at) && !slices.Contains(declares, at)
+		// No plan knows the VOLUME of a new image, so no confirmation covers the volume that it gets. A rollback has a preview.
+		unplanned := slices.Contains(declares, at) && !slices.Contains(declared, at) && !slices.Contains(stated, at) &&
+			c.now.release.Declaration != nil && c.now.release.RollbackOf == 0
 		switch {
+		case moved[at].Name != "" && unplanned:
+			c.add(AbandonsData, at, "would start %s without the data of %s, because the file no longer mounts it at %s, "+
+				"where the new image declares a VOLUME", c.name, was[at].Name, at)
 		case moved[at].Name != "":
 		case now[at] != was[at]:
 			c.add(DetachesData, at, "takes %s at %s from %s", was[at].Name, at, c.name)

@@ -15,7 +15,7 @@ const (
 	Opens          Kind = "opens"           // more clients can reach it
 	MovesData      Kind = "moves-data"      // it uses another database or volume
 	DetachesData   Kind = "detaches-data"   // it no longer uses a database or volume, which is kept
-	AbandonsData   Kind = "abandons-data"   // its new image keeps its data at another path, where it gets an empty volume
+	AbandonsData   Kind = "abandons-data"   // its new image declares a VOLUME that gets another volume than the one with its data
 	RewritesData   Kind = "rewrites-data"   // its database or volume has other contents
 	ReusesData     Kind = "reuses-data"     // it has the volume of a destroyed app
 	EndangersData  Kind = "endangers-data"  // its data has lost its scheduled backups or a generated secret

@@ -141,6 +141,26 @@ func TestADatabaseIsResizedByItsPlanAndItsStandby(t *testing.T) {
 	}
 }
 
+func TestANewVolumeOfAnImageAbandonsTheDataOfADroppedMount(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*records)
+		want   string
+	}{
+		"the image's volume": {func(*records) {}, "moves-data abandons-data"},
+		"the file's volume":  {func(r *records) { r.release.Declaration.Mounts = []string{"/files"} }, "moves-data"},
+		"a rollback":         {func(r *records) { r.release.RollbackOf = 1 }, "moves-data"},
+	} {
+		got := kindsAfter(t, func(r *records) {
+			r.volume.Name, r.volume.Written = "other", false
+			r.release.Declaration, r.release.Origin = &cluster.Declaration{}, &cluster.Origin{Volumes: []string{"/files"}}
+			c.change(r)
+		})
+		if got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestOnlyAReplacementOfDataIsAMove(t *testing.T) {
 	x, y, outside := Data{Name: "x"}, Data{Name: "y"}, Data{Name: "an unmanaged database", Address: "secret.example.com"}
 	for _, c := range []struct {

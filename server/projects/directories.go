@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 
 	"paas/api"
@@ -99,7 +100,7 @@ func (p *pass) mountImageVolumes(s *service, u *update) error {
 	declared := cmp.Or(u.release.Origin, &cluster.Origin{}).Volumes
 	unknown := api.PlanNote{Key: "image", Text: "each VOLUME that a new image declares becomes a volume, unless the file mounts its path"}
 	if u.newImage { // it probably declares the same paths, and replacing a volume there needs a confirmation
-		declared = slices.DeleteFunc(slices.Clone(declared), func(at string) bool { return !releaseplan.Replaces(p.st, app.Name, at) })
+		declared = slices.DeleteFunc(slices.Clone(declared), func(at string) bool { return !p.mountsAt(app.Name, at) })
 		if max(s.Replicas[t], s.Autoscale[t].Max) > 1 && !slices.Contains(p.notes, unknown) { // a volume allows one replica
 			p.notes = append(p.notes, unknown)
 		}
@@ -122,4 +123,9 @@ func (p *pass) mountImageVolumes(s *service, u *update) error {
 	}
 	u.release.Mounts = u.Mounts
 	return nil
+}
+
+// mountsAt reports whether an app has a volume at a path.
+func (p *pass) mountsAt(app cluster.AppName, at string) bool {
+	return slices.ContainsFunc(p.st.MountSetOf(app).All, func(m cluster.ServiceMount) bool { return m.Path == path.Join("/", at) })
 }

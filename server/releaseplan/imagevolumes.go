@@ -117,11 +117,6 @@ func (o *Overrides) Mount(
 	return nil
 }
 
-// Replaces reports whether a new volume at a path would take the place of one that the app mounts now.
-func Replaces(st *cluster.State, app cluster.AppName, at string) bool {
-	return slices.ContainsFunc(st.MountSetOf(app).All, func(m cluster.ServiceMount) bool { return m.Path == path.Join("/", at) })
-}
-
 // mountImageVolumes gives a Compose service the volumes that its image declares. It adds the commands that create them
 // to p.
 func (p *Plan) mountImageVolumes(st *cluster.State, app *cluster.App, o *Overrides, declared []string) error {
@@ -135,11 +130,6 @@ func (p *Plan) mountImageVolumes(st *cluster.State, app *cluster.App, o *Overrid
 		}
 	}
 	for _, v := range all {
-		if Replaces(st, app.Name, v.Path) { // no plan has shown that, so no confirmation covers it
-			return cluster.Conflict("data_move", "%s would get an empty volume at %s", app.Name, v.Path).
-				Because("the file no longer mounts its volume there, and the new image declares a VOLUME").
-				WithHint("keep the mount; or remove it in one apply, and change the image in the next")
-		}
 		p.Steps = append(p.Steps, fmt.Sprintf("Mounting volume %s at %s, which the image declares as a VOLUME", v.Name, v.Path))
 		err := o.Mount(st, app.Name, v, func(c command.CreateVolume) (_ *cluster.State, err error) {
 			p.Before = append(p.Before, c)
