@@ -152,7 +152,7 @@ func (p *pass) compare(s *service) (*update, error) {
 	s.recordAll(changes)
 	p.noteAddedHosts(s)
 	for _, w := range warnings {
-		p.note(s, "", "", "%s", strings.Replace(w, "paas.toml or app.json", "the file", 1))
+		p.note(s, "", "", "%s", w)
 	}
 	for _, w := range releaseplan.SeedWarnings(&was, s.mounts, changes) {
 		p.note(s, "volumes", "", "%s", w)

@@ -12,8 +12,14 @@ import (
 )
 
 // applyManualSettings gives a build's processes the settings that were made with paas ps and paas jobs. It
-// returns a warning for each that is dropped: the source takes precedence.
-func applyManualSettings(made *builder.Result, manual map[cluster.ProcessType]cluster.ManualSettings) (warnings []string) {
+// returns a warning for each that is dropped: the source takes precedence. d is nil unless the app is a Compose service.
+func applyManualSettings(
+	made *builder.Result, d *cluster.Declaration, manual map[cluster.ProcessType]cluster.ManualSettings,
+) (warnings []string) {
+	file := "paas.toml or app.json"
+	if d != nil {
+		file = "the Compose file"
+	}
 	made.Processes = cluster.CloneConfig(made.Processes)
 	for _, t := range slices.Sorted(maps.Keys(manual)) {
 		p, exists := made.Processes[t]
@@ -29,7 +35,7 @@ func applyManualSettings(made *builder.Result, manual map[cluster.ProcessType]cl
 			continue
 		}
 		replaced := func(setting string) {
-			warnings = append(warnings, fmt.Sprintf("the %s of %s in paas.toml or app.json replaces the one that was set manually", setting, t))
+			warnings = append(warnings, fmt.Sprintf("the %s of %s in %s replaces the one that was set manually", setting, t, file))
 		}
 		if dropDeclared(&m.MemoryBytes, declared.MemoryBytes) {
 			replaced("memory")

@@ -13,7 +13,7 @@ func TestManualJobsOutliveDeploysUnlessTheSourceHasTheirName(t *testing.T) {
 	made := &builder.Result{Processes: map[cluster.ProcessType]cluster.Process{
 		"web":    {Port: 8080, MemoryBytes: 512 << 20, Metrics: "/metrics"},
 		"report": {Command: []string{"bin/report"}}}}
-	warnings := applyManualSettings(made, map[cluster.ProcessType]cluster.ManualSettings{
+	warnings := applyManualSettings(made, nil, map[cluster.ProcessType]cluster.ManualSettings{
 		"cleanup": {Job: job}, "big": {Job: job, MemoryBytes: 1 << 30}, "report": {Job: job}})
 	for name, memory := range map[cluster.ProcessType]int64{"cleanup": 512 << 20, "big": 1 << 30} {
 		if p := made.Processes[name]; p.ManualJob() != job || p.Job.Cron != "@daily" || p.MemoryBytes != memory || p.Port != 0 || p.Metrics != "" {

@@ -92,7 +92,7 @@ func Redeclare(st *cluster.State, app *cluster.App, o Overrides) (command.Create
 			made.Processes = r.Origin.Processes
 		}
 		declare(st, o.Declaration, r, made)
-		warnings = applyManualSettings(made, st.ManualSettingsOf(app))
+		warnings = applyManualSettings(made, o.Declaration, st.ManualSettingsOf(app))
 		c.Processes, c.Rollout, c.Canary = made.Processes, made.Rollout, made.Canary
 	}
 	o.SourceDigest = r.SourceDigest

@@ -94,7 +94,7 @@ func (p *Plan) adapt(st *cluster.State, app *cluster.App, made builder.Result, o
 	if app.IsReview() {
 		fitReview(st, app, &made)
 	}
-	dropped := applyManualSettings(&made, manualSettings(st, app, o.Settings))
+	dropped := applyManualSettings(&made, o.Declaration, manualSettings(st, app, o.Settings))
 	p.Warnings = slices.Concat(p.Warnings, dropped, architectureWarnings(st, &made), volumeWarnings(st, app.Name, &made, o))
 	return &made
 }

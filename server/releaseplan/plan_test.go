@@ -24,7 +24,7 @@ func TestManualSettingsYieldToTheSource(t *testing.T) {
 		Processes: map[cluster.ProcessType]cluster.Process{"web": {Port: 80, MemoryBytes: 512 << 20}, "worker": {}},
 		Declared:  map[cluster.ProcessType]cluster.ManualSettings{"web": {MemoryBytes: 512 << 20}},
 	}
-	wantWarnings(t, applyManualSettings(made, map[cluster.ProcessType]cluster.ManualSettings{
+	wantWarnings(t, applyManualSettings(made, nil, map[cluster.ProcessType]cluster.ManualSettings{
 		"web": {MemoryBytes: 1 << 30, CPUMilli: 500, Check: check}, "worker": {MemoryBytes: 1 << 30}, "gone": {CPUMilli: 1},
 	}), "settings of gone are dropped", "memory of web")
 	web := made.Processes["web"]

@@ -45,7 +45,7 @@ func fitReview(st *cluster.State, app *cluster.App, made *builder.Result) {
 	current := cmp.Or(st.ParentRelease(app), &cluster.Release{})
 	manual := maps.Clone(st.ManualSettingsOf(parent))
 	maps.DeleteFunc(manual, func(_ cluster.ProcessType, m cluster.ManualSettings) bool { return m.Job != nil }) // nothing is scheduled here
-	applyManualSettings(made, manual)
+	applyManualSettings(made, nil, manual)
 	made.Canary, made.DeployBranch, made.Formation = nil, "", map[cluster.ProcessType]int{}
 	for t, p := range made.Processes {
 		limit, known := current.Processes[t]

@@ -87,9 +87,8 @@ func adoptTraffic(b By, d *cluster.Draft, r *cluster.Release, app *cluster.App) 
 	if file != nil && s.Settings().FeatureLevel < cluster.LevelOrigins { // older servers replace all rules
 		now, own.SignIn, own.Except = *file, false, nil
 	}
-	word := "rules of paas.toml"
 	if own.User, own.PasswordHash, app.OwnTraffic = "", "", &own; file == nil {
-		app.OwnTraffic, word = nil, sentence(d, "traffic.set/no-rules", r.Version)
+		app.OwnTraffic = nil
 	}
 	now.User, now.PasswordHash = was.User, was.PasswordHash
 	if !now.SignIn {
@@ -98,10 +97,24 @@ func adoptTraffic(b By, d *cluster.Draft, r *cluster.Release, app *cluster.App) 
 	if app.Traffic = nil; !now.Empty() {
 		app.Traffic = &now
 	}
-	if text := now.Since(was, word); text != "" {
+	if text := now.Since(was, describeFileRules(d, r)); text != "" {
 		b.event(d, cluster.Event{Action: "traffic.set", App: app.Name, Target: r.Version.String(), Text: text,
 			Before: was.String(), After: now.String()})
 	}
+}
+
+// describeFileRules returns the words with which an event names the file that a release has its traffic rules from.
+func describeFileRules(d *cluster.Draft, r *cluster.Release) string {
+	compose := r.Declaration != nil && d.State().Settings().FeatureLevel >= cluster.LevelOrigins // older servers name paas.toml
+	switch stated := r.Processes[cluster.ProcessWeb].Traffic != nil; {
+	case stated && compose:
+		return "rules of the Compose file"
+	case stated:
+		return "rules of paas.toml"
+	case compose:
+		return r.Version.String() + " has no traffic rules in the Compose file"
+	}
+	return sentence(d, "traffic.set/no-rules", r.Version)
 }
 
 // SetMaintenance turns an app's maintenance mode on or off. Page is a custom page, or "" for the routers' default.
