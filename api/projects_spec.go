@@ -271,6 +271,8 @@ type ServicePlan struct {
 	// Public lists the addresses that become reachable from outside. URL is set if the service has a web process.
 	Public []string `json:"public,omitempty"`
 	URL    string   `json:"url,omitempty"`
+	// Restricted has those addresses of Public that not everyone can use, with their restrictions, as in "an allowlist".
+	Restricted map[string]string `json:"restricted,omitempty"`
 	// Restart is set if running replicas are replaced, and Downtime if they stop before their successors start.
 	Restart  bool `json:"restart,omitempty"`
 	Downtime bool `json:"downtime,omitempty"`

@@ -20,7 +20,6 @@ func PrintPlan(line func(format string, args ...any), plan *api.ProjectPlan, fil
 	}
 	printLocalFiles(line, plan, files)
 	counts := map[api.PlanAction]int{}
-	var public []string
 	for _, s := range plan.Services {
 		if counts[s.Action]++; s.Action == api.ActionKeep {
 			continue
@@ -29,16 +28,8 @@ func PrintPlan(line func(format string, args ...any), plan *api.ProjectPlan, fil
 		for _, c := range s.Changes {
 			line("    %s %-12s %s", marks[c.Op], c.Subject, c.Text)
 		}
-		for _, address := range s.Public {
-			public = append(public, fmt.Sprintf("  %s → %s", address, s.Service))
-		}
 	}
-	if len(public) > 0 {
-		line("")
-		for _, text := range slices.Insert(public, 0, "Becomes public:") {
-			line("%s", text)
-		}
-	}
+	printAddresses(line, plan)
 	printEffects(line, plan)
 	if counts[api.ActionKeep] < len(plan.Services) {
 		line("")
@@ -122,4 +113,25 @@ func printNotes(line func(string, ...any), title string, notes []api.PlanNote) {
 		}
 	}
 	line("")
+}
+
+// printAddresses lists the addresses that become reachable, with the public ones first.
+func printAddresses(line func(format string, args ...any), plan *api.ProjectPlan) {
+	public, restricted := []string{"Becomes public:"}, []string{"Becomes reachable with restrictions:"}
+	for _, s := range plan.Services {
+		for _, address := range s.Public {
+			if by := s.Restricted[address]; by != "" {
+				restricted = append(restricted, fmt.Sprintf("  %s → %s, behind %s", address, s.Service, by))
+			} else {
+				public = append(public, fmt.Sprintf("  %s → %s", address, s.Service))
+			}
+		}
+	}
+	for _, list := range [][]string{public, restricted} {
+		if len(list) > 1 {
+			for _, text := range slices.Insert(list, 0, "") {
+				line("%s", text)
+			}
+		}
+	}
 }

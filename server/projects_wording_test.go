@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/project"
 	"paas/server/control"
 	"paas/store/command"
 )
@@ -33,5 +34,31 @@ func TestTheDeploymentsOfAServiceNameItsComposeFile(t *testing.T) {
 		if strings.Contains(said.String(), "paas.toml") {
 			t.Errorf("a message names paas.toml:\n%s", &said)
 		}
+	})
+}
+
+func TestAPlanDoesNotCallARestrictedAddressPublic(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.apply("services: {staff: {image: app}}")
+		h.propose(command.SetTraffic{By: control.Platform(), App: "shop-staff", Rules: &cluster.TrafficRules{SignIn: true, Except: []string{"/hooks"}}})
+		plan, _ := h.plan(h.translate(`services:
+  admin: {image: app, ports: ["80"], x-paas: {domains: [admin.example.com], traffic: {allow: [192.0.2.1]},
+    tcp: [{port: "2222:22", allow: [0.0.0.0/0]}]}}
+  staff: {image: app, ports: ["80"]}
+  web: {image: app, ports: ["80"], x-paas: {traffic: {allow: [0.0.0.0/0]}, tcp: [{port: "2223:22", allow: [192.0.2.1]}]}}`))
+		var out strings.Builder
+		project.PrintPlan(func(format string, args ...any) { fmt.Fprintf(&out, format+"\n", args...) }, plan, nil)
+		contains(t, out.String(), `
+Becomes public:
+  tcp port 2222, for 0.0.0.0/0 → admin
+  https://shop-web.localhost:8443 → web
+
+Becomes reachable with restrictions:
+  https://shop-admin.localhost:8443 → admin, behind an allowlist
+  https://admin.example.com:8443 → admin, behind an allowlist
+  https://shop-staff.localhost:8443 → staff, behind sign-in (except /hooks)
+  tcp port 2223, for 192.0.2.1/32 → web, behind an allowlist
+`, "makes shop-staff reachable behind sign-in")
 	})
 }

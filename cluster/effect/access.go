@@ -2,6 +2,7 @@ package effect
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,8 +25,12 @@ func (c appChange) compareAccess() {
 	if c.now.private() {
 		return
 	}
+	exposure := "public"
+	if by := Restrictions(c.now.app.Traffic); by != "" {
+		exposure = "reachable behind " + by
+	}
 	if c.was.private() {
-		c.add(Opens, "web", "makes %s public", c.name)
+		c.add(Opens, "web", "makes %s %s", c.name, exposure)
 	}
 	if c.was.app.Traffic != nil {
 		c.compareRules(c.was.app.Traffic, cmp.Or(c.now.app.Traffic, &cluster.TrafficRules{}))
@@ -37,7 +42,7 @@ func (c appChange) compareAccess() {
 	routed := append(c.was.routedPorts(), c.was.release.Processes[cluster.ProcessWeb].Port)
 	for _, port := range c.now.routedPorts() {
 		if !slices.Contains(routed, port) {
-			c.add(Opens, "web port "+strconv.Itoa(port), "makes port %d of %s public", port, c.name)
+			c.add(Opens, "web port "+strconv.Itoa(port), "makes port %d of %s %s", port, c.name, exposure)
 		}
 	}
 }
@@ -62,6 +67,28 @@ func (c appChange) compareSiblings() {
 }
 
 func closes(t *cluster.TrafficRules) bool { return t.SignIn || t.User != "" || len(t.Allow) > 0 }
+
+// Restrictions names the rules that keep the public from an app, as in "an allowlist and a password". It returns "" if there
+// are none. t may be nil. An allowlist that admits all of IPv4 or IPv6 is no restriction.
+func Restrictions(t *cluster.TrafficRules) string {
+	if t == nil {
+		return ""
+	}
+	var all []string
+	covers := func(prefix string) bool { return cluster.PrefixesCover(t.Allow, []string{prefix}) }
+	if len(t.Allow) > 0 && !covers("0.0.0.0/0") && !covers("::/0") {
+		all = append(all, "an allowlist")
+	}
+	if t.User != "" {
+		all = append(all, "a password")
+	}
+	if t.SignIn && len(t.Except) > 0 {
+		all = append(all, fmt.Sprintf("sign-in (except %.200s)", strings.Join(t.Except, ", ")))
+	} else if t.SignIn {
+		all = append(all, "sign-in")
+	}
+	return strings.Join(all, " and ")
+}
 
 // private reports whether a Compose file keeps the service from the routers.
 func (s side) private() bool {

@@ -107,6 +107,7 @@ func (m *Manager) PlanIn(ctx context.Context, st *cluster.State, in api.Project)
 	p.settleDeployments()
 	p.prepare(ctx)
 	p.each("", p.planRelease)
+	p.each("", p.noteRestrictions)
 	p.listOrphans()
 	if len(p.refusals) == 0 {
 		p.noteContestedRoom()
@@ -198,8 +199,8 @@ func (p *pass) result() *api.ProjectPlan {
 		}
 		// A rollout or a run that an interrupted apply has left may end at any moment, which makes no plan stale.
 		changes := slices.DeleteFunc(slices.Clone(s.Changes), func(c api.PlanChange) bool { return c.Subject == "wait" || c.Subject == "run" })
-		_, _ = fmt.Fprintf(id, "%s %s %d %d %t %q %q\n", s.Service, s.App, p.before.BornOf(s.App), s.Latest,
-			s.Action == api.ActionDestroy, changes, s.Public) // a hash never fails
+		_, _ = fmt.Fprintf(id, "%s %s %d %d %t %q %q %q\n", s.Service, s.App, p.before.BornOf(s.App), s.Latest,
+			s.Action == api.ActionDestroy, changes, s.Public, s.Restricted) // a hash never fails
 	}
 	_, _ = fmt.Fprintf(id, "%q\n", plan.Effects.Risks().Texts()) // a hash never fails
 	plan.ID = hex.EncodeToString(append(id.Sum(nil)[:5], withDowntime))

@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/effect"
 	"paas/store/command"
 )
 
@@ -166,10 +167,30 @@ func (p *pass) openPorts(s *service) error {
 			continue
 		}
 		s.record(op, port.Protocol()+" port", "%d → %d", port.Public, port.Target)
-		s.plan.Public = append(s.plan.Public, fmt.Sprintf("%s port %d, for %s", port.Protocol(), port.Public, strings.Join(port.Allow, ", ")))
+		s.plan.Public = append(s.plan.Public, describePort(port))
 	}
 	if cluster.SamePorts(all, app.Ports) {
 		return nil
 	}
 	return p.do(command.SetPorts{By: p.by, App: app.Name, Ports: all})
+}
+
+// describePort returns the entry of a port in api.ServicePlan.Public.
+func describePort(port cluster.PublicPort) string {
+	return fmt.Sprintf("%s port %d, for %s", port.Protocol(), port.Public, strings.Join(port.Allow, ", "))
+}
+
+// noteRestrictions records who can use the service's new addresses after the apply. A port has only its own allowlist.
+func (p *pass) noteRestrictions(s *service) error {
+	app, ofPort := p.app(s), map[string]*cluster.TrafficRules{}
+	for _, port := range app.Ports {
+		ofPort[describePort(port)] = &cluster.TrafficRules{Allow: port.Allow}
+	}
+	s.plan.Restricted = map[string]string{}
+	for _, address := range s.plan.Public {
+		if by := effect.Restrictions(cmp.Or(ofPort[address], p.st.TrafficOf(app))); by != "" {
+			s.plan.Restricted[address] = by
+		}
+	}
+	return nil
 }

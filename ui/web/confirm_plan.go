@@ -52,7 +52,11 @@ func changesOf(s api.ServicePlan) Changes {
 		list.Title += ", rolling restart"
 	}
 	for _, address := range s.Public {
-		list.Lines = append(list.Lines, Change{Sign: "!", Text: address + " becomes public"})
+		text := address + " becomes public"
+		if by := s.Restricted[address]; by != "" {
+			text = address + " becomes reachable behind " + by
+		}
+		list.Lines = append(list.Lines, Change{Sign: "!", Text: text})
 	}
 	return list
 }
