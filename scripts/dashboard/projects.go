@@ -117,7 +117,8 @@ func (m *fakeCluster) ProjectFile(ctx context.Context, name cluster.ProjectName)
 }
 
 func (m *fakeCluster) ProjectConfig(_ context.Context, name cluster.ProjectName) ([]api.ConfigKey, error) {
-	return []api.ConfigKey{{Key: "LOG_LEVEL", Project: name}, {Key: "SENTRY_DSN", Project: name}}, nil
+	return []api.ConfigKey{{Key: "LOG_LEVEL", Project: name}, {Key: "SENTRY_DSN", Project: name,
+		Warning: "the old value of SENTRY_DSN stays in store-web, wherever the Compose file uses it, because the Git source is paused"}}, nil
 }
 
 func (m *fakeCluster) ProjectConfigValues(ctx context.Context, name cluster.ProjectName) (map[string]string, error) {

@@ -88,3 +88,27 @@ func TestTheLevelOfOriginsKeepsWhatServes(t *testing.T) {
 	}
 	r.wantTraffic(file)
 }
+
+func TestTheLevelOfOriginsKeepsTheRollbackOfACommit(t *testing.T) {
+	for committedAt, want := range map[int]bool{1: true, 3: false} {
+		r := withOlderApp(t)
+		r.release(1, nil)
+		r.release(2, nil)
+		r.goLive(Rollback{By: by(2), App: "blog"})
+		d, app := r.state.Draft(r.state.Index()), *r.app("blog")
+		for found := range r.state.Releases("blog") {
+			declared := *found
+			declared.Declaration = &cluster.Declaration{}
+			d.PutRelease(declared)
+		}
+		app.Project = &cluster.ProjectMember{Name: "site", Service: "web"}
+		d.PutApp(app)
+		last := &cluster.SourceCommit{Commit: "abc", State: cluster.CommitDeployed, At: by(committedAt).At}
+		d.PutProject(cluster.Project{Name: "site", Source: &cluster.ProjectSource{Source: cluster.Source{Last: last}}})
+		migrateOrigins(by(4), d)
+		p, _ := d.State().Project("site")
+		if got := p.Source.Reverts(d.State().LookupApp("blog"), "abc"); got != want {
+			t.Errorf("committed at %d: the commit counts as rolled back: %t", committedAt, got)
+		}
+	}
+}
