@@ -21,7 +21,7 @@ const (
 	maxDuplicateBytes, messageBytes = 64 << 10, 64
 )
 
-var tagDirectiveRE = cluster.Pattern(`%TAG[ \t]+!\S*[ \t]+\S+`)
+var tagDirectiveRE = cluster.Pattern(`%TAG[^\r\n]*`)
 
 // LimitError names the limit that a file exceeds.
 type LimitError string
@@ -79,6 +79,7 @@ func countIndicators(text string) (n int) {
 
 // tagBytes bounds the size of the tags in text, each of which gets a copy of the prefix that a directive has declared.
 func tagBytes(text string) (bytes int) {
+	text = strings.ReplaceAll(text, "\x00", "") // the parser also reads UTF-16
 	uses := strings.Count(text, "!")
 	for _, directive := range tagDirectiveRE().FindAllString(text, -1) {
 		bytes += len(directive) * uses

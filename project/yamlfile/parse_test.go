@@ -9,6 +9,7 @@ import (
 )
 
 func TestInputBeyondALimitIsRefusedCheaply(t *testing.T) {
+	longPrefix := "%TAG ! " + strings.Repeat("x", 1<<17) + "\n--- [" + strings.Repeat("!a 1,", 20_000) + "]"
 	for name, c := range map[string]struct{ text, want string }{
 		"many keys":      {strings.Repeat("a: 1\n", 10_000), "2000 keys"},
 		"duplicates":     {strings.Repeat("a: 1\n", maxKeys), "duplicate keys"},
@@ -20,8 +21,10 @@ func TestInputBeyondALimitIsRefusedCheaply(t *testing.T) {
 		"documents":      {strings.Repeat("---\n", maxIndicators), "values"},
 		"cycle":          {"&a [*a]", "refer to themselves"},
 		"deep":           {strings.Repeat("[", 9000) + strings.Repeat("]", 9000), "levels deep"},
+		"hidden prefix":  {"# %TAG !\u0085" + longPrefix, "%TAG"},
+		"UTF-16 prefix":  {"\xff\xfe" + strings.Join(strings.Split(longPrefix, ""), "\x00") + "\x00", "%TAG"},
 		"directives":     {strings.Repeat("%TAG !a! x\n", 100_000) + "--- a", "%TAG"},
-		"tag prefix":     {"%TAG ! " + strings.Repeat("x", 1<<17) + "\n--- [" + strings.Repeat("!a 1,", 20_000) + "]", "%TAG"},
+		"tag prefix":     {longPrefix, "%TAG"},
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)

@@ -68,11 +68,13 @@ func (s *service) preview(ctx context.Context, st *cluster.State, app *cluster.A
 
 // previewUnlink also names the variables for which the project has a value, which the app gets once it has none of its own.
 func (s *service) previewUnlink(ctx context.Context, st *cluster.State, app *cluster.App, to cluster.AppName) (*api.Preview, error) {
-	p, err := s.previewLink(st, app, s.config.Databases.DecideUnlink(ctx, to))
+	c, err := s.config.Databases.DecideUnlink(ctx, to)(st, app)
+	p, err := s.previewLink(st, app, func(*cluster.State, *cluster.App) (command.Command, error) { return c, err })
 	if project := st.ProjectOf(app); err == nil && project != nil {
 		link, _ := app.LinkTo(to)
+		unlink, _ := c.(command.UnlinkApp)
 		for _, key := range app.VariablesOf(link) {
-			if _, shared := project.Config[key]; shared {
+			if _, shared := project.Config[key]; shared && !slices.Contains(unlink.Keep, key) {
 				p.Warnings = append(p.Warnings, fmt.Sprintf("%s then gets the shared %s of project %s instead", app.Name, key, project.Name))
 			}
 		}

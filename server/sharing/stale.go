@@ -26,12 +26,12 @@ func warnOfStaleCopies(r *control.Report, st *cluster.State, name cluster.Projec
 // been applied in part, and its migrations may have run.
 func staleWarnings(st *cluster.State, p cluster.Project) map[string]string {
 	all := map[string]string{}
-	if p.Source == nil || p.Source.Last == nil {
+	if p.Source == nil {
 		return all
 	}
 	stale := st.StaleCopies(p)
-	if p.Source.Services == nil && p.Source.Last.State != cluster.CommitDeployed { // an older version has applied the file
-		stale = possibleCopies(st, p)
+	if last := p.Source.Last; last == nil && p.Source.Paused || last != nil && last.State != cluster.CommitDeployed {
+		addPossibleCopies(stale, st, p)
 	}
 	for key, apps := range stale {
 		var names []string
@@ -44,18 +44,19 @@ func staleWarnings(st *cluster.State, p cluster.Project) map[string]string {
 	return all
 }
 
-// possibleCopies is State.StaleCopies without a record of what was applied. It pairs the variables of p's last change with
-// the services that the file has released.
-func possibleCopies(st *cluster.State, p cluster.Project) map[string][]cluster.AppName {
-	all := map[string][]cluster.AppName{}
+// addPossibleCopies adds the services for which the source has no record, because a user or an older version has applied
+// their file. They may have the old value of a variable that the file uses, or that has just changed.
+func addPossibleCopies(stale map[string][]cluster.AppName, st *cluster.State, p cluster.Project) {
 	for _, app := range st.MembersInOrder(p.Name) {
+		if _, recorded := p.Source.Services[app.Project.Service]; recorded || app.Service != nil || app.Current == 0 || app.Project.Adopted {
+			continue
+		}
 		for key, value := range p.Config {
-			if value.Shared == p.Revision && app.Service == nil && app.Current != 0 && !app.Project.Adopted {
-				all[key] = append(all[key], app.Name)
+			if value.Shared == p.Revision || slices.Contains(p.Source.Uses, key) {
+				stale[key] = append(stale[key], app.Name)
 			}
 		}
 	}
-	return all
 }
 
 // obstacle returns why the source of p has not applied its file, and what a user can do.
@@ -64,6 +65,8 @@ func obstacle(p cluster.Project) string {
 	switch {
 	case p.Source.Paused:
 		return fmt.Sprintf("the Git source is paused; to apply the file: paas source resume -p %s", p.Name)
+	case last == nil:
+		return fmt.Sprintf("the Git source has not applied a commit since it was set; see: paas source -p %s", p.Name)
 	case last.State == cluster.CommitHeld:
 		return fmt.Sprintf("commit %.7s waits for approval; push another commit, or review this one: paas projects approve %s", last.Commit, p.Name)
 	case last.State == cluster.CommitFailed:

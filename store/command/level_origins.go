@@ -8,6 +8,7 @@ import (
 
 // migrateOrigins derives the records of cluster.LevelOrigins from an older state. It changes nothing that serves.
 func migrateOrigins(b By, d *cluster.Draft) {
+	recordAppliedServices(d)
 	s := d.State()
 	for found := range s.Apps() {
 		app := *found
@@ -19,7 +20,7 @@ func migrateOrigins(b By, d *cluster.Draft) {
 			if previous != nil {
 				app.Rejections = app.RejectionsAfter(previous, r)
 			}
-			if previous != nil && r.Version == app.Current && followsLastCommit(s, found, r) {
+			if previous != nil && followsLastCommit(s, found, r) {
 				app.Reverted = revertedAfter(s, &app, previous, r)
 			}
 			previous = r
@@ -47,4 +48,28 @@ func migrateOrigins(b By, d *cluster.Draft) {
 func followsLastCommit(s *cluster.State, app *cluster.App, r *cluster.Release) bool {
 	p := s.ProjectOf(app)
 	return p != nil && p.Source != nil && p.Source.Last != nil && r.CreatedAt.After(p.Source.Last.At)
+}
+
+// recordAppliedServices notes that the services of a project match the last commit of its source, if that was deployed.
+func recordAppliedServices(d *cluster.Draft) {
+	s := d.State()
+	for found := range s.Projects() {
+		p := *found
+		if p.Source == nil || p.Source.Last == nil || p.Source.Last.State != cluster.CommitDeployed {
+			continue
+		}
+		applied := cluster.AppliedService{Commit: p.Source.Last.Commit}
+		for _, key := range p.Source.Uses {
+			applied.Shared = cluster.CloneConfig(applied.Shared)
+			applied.Shared[key] = p.Config[key].Shared
+		}
+		p.Source = new(*p.Source)
+		for _, app := range s.MembersInOrder(p.Name) {
+			if !app.Project.Adopted {
+				p.Source.Services = cluster.CloneConfig(p.Source.Services)
+				p.Source.Services[app.Project.Service] = applied
+			}
+		}
+		d.PutProject(p)
+	}
 }

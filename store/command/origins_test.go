@@ -95,6 +95,7 @@ func TestTheLevelOfOriginsKeepsTheRollbackOfACommit(t *testing.T) {
 		r.release(1, nil)
 		r.release(2, nil)
 		r.goLive(Rollback{By: by(2), App: "blog"})
+		r.release(1, nil)
 		d, app := r.state.Draft(r.state.Index()), *r.app("blog")
 		for found := range r.state.Releases("blog") {
 			declared := *found
@@ -107,8 +108,8 @@ func TestTheLevelOfOriginsKeepsTheRollbackOfACommit(t *testing.T) {
 		d.PutProject(cluster.Project{Name: "site", Source: &cluster.ProjectSource{Source: cluster.Source{Last: last}}})
 		migrateOrigins(by(4), d)
 		p, _ := d.State().Project("site")
-		if got := p.Source.Reverts(d.State().LookupApp("blog"), "abc"); got != want {
-			t.Errorf("committed at %d: the commit counts as rolled back: %t", committedAt, got)
+		if got := p.Source.Reverts(d.State().LookupApp("blog"), "abc"); got != want || p.Source.Services["web"].Commit != "abc" {
+			t.Errorf("committed at %d: the commit counts as rolled back: %t; applied: %v", committedAt, got, p.Source.Services)
 		}
 	}
 }

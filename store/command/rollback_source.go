@@ -12,10 +12,10 @@ import (
 // revertedAfter returns App.Reverted once the release now has replaced was.
 func revertedAfter(s *cluster.State, app *cluster.App, was, now *cluster.Release) *cluster.RevertedCommit {
 	p := s.ProjectOf(app)
-	if now.RollbackOf == 0 || app.Project == nil || p == nil || p.Source == nil || p.Source.Last == nil {
+	if now.RollbackOf == 0 || app.Project == nil || p == nil || p.Source == nil {
 		return app.Reverted
 	}
-	last, commit := p.Source.Last, p.Source.Services[app.Project.Service].Commit
+	last, commit := cmp.Or(p.Source.Last, &cluster.SourceCommit{}), p.Source.Services[app.Project.Service].Commit
 	switch last.State {
 	case cluster.CommitDeployed, cluster.CommitFailed, cluster.CommitHeld:
 		commit = last.Commit
