@@ -43,7 +43,10 @@ func ValidateReferences(config map[string]Secret, where string) error {
 		}
 		state[key] = open
 		for _, name := range config[key].Refers {
-			if _, set := config[name]; !set {
+			if _, set := config[name]; !set && strings.Contains(name, ".") {
+				return Invalid("config_reference", "variable %s needs %s", key, name).Because("there is no such link %s", where).
+					WithHint("only an app's own variables can refer to its databases; list those: paas links")
+			} else if !set {
 				return Invalid("config_reference", "variable %s needs %s", key, name).Because("it would not be set %s", where).
 					WithHint("set " + name + ", or first change or unset " + key)
 			}

@@ -83,7 +83,7 @@ func TestACloneSharesNothingWithItsSource(t *testing.T) {
 		h.change(h.client.Link(t.Context(), "shop-web", api.CreateLink{To: "billing"}))
 		h.configure("shop-web", "JOBS:=${QUEUE}/2")
 		h.must(h.share("shop", "SENTRY_DSN=dsn", "STRIPE_KEY=live"))
-		plan := h.clone(api.CloneProject{From: "shop", Environment: "staging", Inherit: []string{"SENTRY_*", "MODE", "FROM", "JOBS", "/etc/settings"}})
+		plan := h.clone(api.CloneProject{From: "shop", Environment: "staging", Inherit: []string{"SENTRY_*", "MODE", "FROM", "JOBS", "QUE*", "/etc/settings"}})
 		text, _ := json.Marshal(plan)
 		if !slices.Equal(plan.Omitted, []string{"/etc/mail", "SMTP_URL", "STRIPE_KEY"}) || strings.Contains(string(text), "hunter2") ||
 			!strings.Contains(string(text), "link to billing is left out") || !strings.Contains(string(text), "port 16379 is left out") {

@@ -20,7 +20,7 @@ func TestARollbackSaysThatAnUnsetVariableStaysUnset(t *testing.T) {
 		for _, k := range p.Kept {
 			got = append(got, k.Name+" "+k.Text())
 		}
-		const reason = ", because the current variables are kept"
+		const reason = ", because only the code is rolled back"
 		if !slices.Equal(got, []string{"A keeps its value" + reason, "B remains unset" + reason}) {
 			t.Errorf("%q", got)
 		}

@@ -94,7 +94,8 @@ func login(ctx context.Context, in *command.Invocation) error {
 	who, err := SaveLogin(ctx, in, t)
 	if cluster.KindOf(err) == cluster.KindUnauthenticated {
 		return display.AsError(err).
-			WithHint("the server's initial token works only once; ask an owner for a new one: paas token create")
+			WithHint("an invitation or the server's initial token works only once, and an invitation ends with its creator's role\n" +
+				"ask an owner for a new invitation, or for a token: paas token create")
 	}
 	if err != nil {
 		return err

@@ -217,7 +217,7 @@ func removeUser(ctx context.Context, in *command.Invocation) error {
 		Name      cluster.UserName `json:"name"`
 		Remaining []api.Automation `json:"remaining,omitempty"`
 	}{name, remaining}, func(o *display.Output) {
-		o.Done("user %s removed and their tokens revoked", name)
+		o.Done("user %s removed and their tokens revoked, with the unused invitations and join tokens that they created", name)
 		for _, a := range remaining {
 			o.Warnf("their %s %s keeps working; to remove it: %s", a.Kind, a.Name, a.Remove)
 		}

@@ -97,7 +97,11 @@ func rollback(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if !in.Out.JSON && res.Deployment != "" && !request.Again {
-		in.Out.Notef("  to undo the rollback of code and config: paas rollback\n")
+		if request.KeepConfig {
+			in.Out.Notef("  to undo the rollback: paas rollback --keep-config\n")
+		} else {
+			in.Out.Notef("  to undo the rollback of code and config: paas rollback\n")
+		}
 	}
 	return nil
 }

@@ -115,6 +115,9 @@ func linkApp(ctx context.Context, in *command.Invocation) error {
 	if link.Pool {
 		where += "; connections go through the pool"
 	}
+	if request.Replace {
+		where += "; all variables that referred to a replaced database follow"
+	}
 	err = finishLink(ctx, in, res, string(in.App)+" can reach "+string(to)+" at "+string(link.Host)+"; "+where)
 	if app.Current == 0 && cluster.KindOf(err) == cluster.KindRolloutFailed {
 		return reportFailedRetry(in, res, err)

@@ -30,7 +30,7 @@ func (r *Resolver) KeptConfig(old *cluster.Release) ([]api.KeptVariable, error) 
 	}
 	for _, d := range cluster.ConfigDifferences(r.app.Config, old.Config) {
 		if d.Had || !slices.Contains(needed, d.Key) {
-			reasons[d.Key] = cmp.Or(reasons[d.Key], "the current variables are kept")
+			reasons[d.Key] = cmp.Or(reasons[d.Key], "only the code is rolled back")
 		}
 	}
 	return r.listKept(reasons), nil

@@ -209,7 +209,9 @@ func selects(pattern, name string) bool {
 // copies reports whether the clone gets a variable. One that is derived may be named too.
 func (c *clone) copies(t *translator, key string, sealed cluster.Secret, value cluster.Redacted) bool {
 	if sealed.Refers == nil && t.derived(value) {
-		c.matched[key] = true
+		for _, pattern := range c.request.Inherit {
+			c.matched[pattern] = c.matched[pattern] || selects(pattern, key)
+		}
 		return true
 	}
 	return c.takes(key)
