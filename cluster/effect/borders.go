@@ -11,7 +11,7 @@ import (
 func (c appChange) compareBorders() {
 	was, now := c.was.app.Project, c.now.app.Project
 	if now == nil {
-		if was != nil {
+		if was != nil && c.New.Members(was.Name)[was.Service] == nil { // after a major upgrade, its successor is that service
 			c.add(Leaves, "", "takes %s out of project %s", c.name, was.Name)
 		}
 		return
