@@ -171,10 +171,21 @@ func (m *model) update(app cluster.AppName, kind, n int) error {
 	}
 	after := m.imageStatus(app)
 	phase := pick([]cluster.UpdatePhase{cluster.UpdateSucceeded, cluster.UpdateFailed, cluster.UpdateSkipped}, kind)
+	if m.commandWasInterrupted(app) && steps > 0 && kind == goodPatch { // no leader runs it a second time
+		kind, phase = crashingPatch, cluster.UpdateFailed
+	}
 	if x := cmp.Or(after.Last, &cluster.ImageUpdate{}); (after.Image == image) != (kind == goodPatch) || x.Phase != phase || x.To.Name != image {
 		return fmt.Errorf("the service has %s after the update %+v, want %s", after.Image, x, phase)
 	}
 	return m.checkBackedUp(app, after.Last)
+}
+
+// commandWasInterrupted reports whether a leader change has ended the release command of the app's latest deployment.
+func (m *model) commandWasInterrupted(app cluster.AppName) (interrupted bool) {
+	for x := range m.state().Deployments(app) {
+		interrupted = x.Failure != nil && x.Failure.Code == "release.interrupted"
+	}
+	return interrupted
 }
 
 func stepDown(h *host)    { _ = h.stepDown() }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -130,19 +131,44 @@ func (m *model) grantRoles(cluster.AppName, int) (err error) {
 	return err
 }
 
+// changedParts names the tables that two states do not share, and the events between them. It omits alerts, which fire
+// whenever their time has come.
+func changedParts(was, now *cluster.State) (names []string) {
+	a, b := reflect.ValueOf(was).Elem(), reflect.ValueOf(now).Elem()
+	for _, f := range reflect.VisibleFields(a.Type()) {
+		if !f.Anonymous && !slices.Contains([]string{"index", "events", "alerts", "settings"}, f.Name) &&
+			!a.FieldByIndex(f.Index).Equal(b.FieldByIndex(f.Index)) {
+			names = append(names, f.Name)
+		}
+	}
+	if !reflect.DeepEqual(was.Settings(), now.Settings()) {
+		names = append(names, "settings")
+	}
+	for e := range now.EventsSince(was.Index()) {
+		if !strings.HasPrefix(e.Action, "alert.") {
+			names = append(names, e.Actor+": "+e.Action)
+		}
+	}
+	return names
+}
+
+// letLeaderFinish waits for the writes that follow a change, such as the check of an image. They would otherwise count as
+// those of a refused operation.
+func (m *model) letLeaderFinish() { passTime(2 * time.Second) }
+
 // as runs an operation with a user's token. It may only succeed with a role, and must not write if it is forbidden.
 func (m *model) as(u *modelUser, op modelOperation, app cluster.AppName) error {
 	if u == nil {
 		return op.run(m, app, m.step.n)
 	}
-	passTime(2 * time.Second) // the leader may be about to check an image
+	m.letLeaderFinish()
 	m.user, m.actor, m.checked = u, u, m.state()
 	defer func() { m.user = nil }()
 	label := m.label(app)
 	lacksOperator := m.wantOperator(label)
 	switch err := op.run(m, app, m.step.n); {
-	case cluster.KindOf(err) == cluster.KindForbidden && m.state() != m.checked && !u.isAgent() && !m.isProtected(label):
-		return fmt.Errorf("the state has changed, although the operation was refused: %v", err)
+	case cluster.KindOf(err) == cluster.KindForbidden && changedParts(m.checked, m.state()) != nil && !u.isAgent() && !m.isProtected(label):
+		return fmt.Errorf("%s of the state have changed, although the operation was refused: %v", changedParts(m.checked, m.state()), err)
 	case err != nil:
 		return cmp.Or(m.checkSeen(u, "a refusal", err.Error()), err)
 	case !u.has(cluster.RoleDeveloper, label):
