@@ -90,13 +90,17 @@ test-rest: build ## only what "make test" skips
 # The browser does not run beside Docker's tests, whose new interfaces can abort its requests. "check" takes the CPU
 # time that is left.
 slow-tests:
-	$(GO_TEST) -tags acme -timeout 20m ./server ./cli
+	$(GO_TEST) -tags acme -timeout 20m -skip '^($(SLOW_MODEL))$$' ./server ./cli
 	$(GO_TEST) -tags acme -timeout 10m -run 'ACME|AnyRouter' ./router
 	MAKEFLAGS=--no-print-directory $(MAKE) -j2 dashboard-test simulate SEEDS=1-2
 	MAKEFLAGS=--no-print-directory $(MAKE) -j1 docker-test e2e SKIP='$(SLOW)'
 
 # SLOW are the tests of "make e2e" that "make test-full" omits to stay within CI's time. Unit tests cover their logic.
 SLOW = TestMCPClientRepairsADeployment|TestClusterRollingUpgrade|TestReleaseThatCrashesLaterIsRolledBack
+
+# SLOW_MODEL are the tests of "make model" that "make test-full" omits. They repeat one operation with a leader change at
+# each of its steps.
+SLOW_MODEL = TestModelProjectsSurviveALeaderChangeAfterEachEntry|TestModelUpdatesSurviveLeaderChanges|TestADataRollbackSurvivesALeaderChangeBetweenItsSteps
 
 # The packages with the longest tests begin first, so that none of them runs alone at the end.
 UNIT = ./server ./router ./cli ./scheduler ./...
@@ -109,7 +113,7 @@ simulate: ## the control plane in fake time under seeded faults; SEEDS=N replays
 	$(FEWER_GCS) RUNS=$(RUNS) scripts/simulate $(SEEDS)
 
 model: ## random operations of users in fake time, and which pairs of them met; SEEDS=N repeats and shortens one sequence
-	MODEL_SEEDS=$(SEEDS) $(GO_TEST) -v -cpu 1 -count=1 -timeout 0 -run '^TestModel(UpdatesSurviveLeaderChanges)?$$' ./server
+	MODEL_SEEDS=$(SEEDS) $(GO_TEST) -v -cpu 1 -count=1 -timeout 0 -run '^(TestModel|$(SLOW_MODEL))$$' ./server
 
 SINCE ?= HEAD
 quick: ## the architecture's rules, and the tests of packages that changed since the commit SINCE
