@@ -82,6 +82,9 @@ func (m *model) share(_ cluster.AppName, n int) error {
 		if slices.Contains(m.state().FileKeys(app), "SHARED") && m.lastCommit(name).State != cluster.CommitDeployed {
 			return false // the value that a commit has copied into a service changes with the next one that is deployed
 		}
+		if own, set := app.Config["SHARED"]; set && own.Shared == 0 && app.Project.Adopted {
+			return false // it has kept that value when it left a project
+		}
 		replicas := m.replicas(app.Name)
 		return app.Service == nil && len(replicas) > 0 && replicas[0].Env["SHARED"].Reveal() != value
 	}
