@@ -130,6 +130,8 @@ func projectScenarios() map[string]string {
 			protect or unprotect @shop/web; team: deploy; team: restore a database in place!; team: schedule backups!;
 			team: set a job!; team: review @ 1!; operator: restore a volume in place; destroy a volume!; prune!;
 			look around @ 7`,
+		"a plan shows that a volume returns to an older image": `
+			open a window @shop/web 91; detach the volume; roll back @ 82; agent: apply and confirm`,
 		"a refused upgrade creates no database": `
 			protect or unprotect @site/web; developer: upgrade a database!; operator: upgrade a database`,
 		"a commit with an earlier tag is held before its migration": `
