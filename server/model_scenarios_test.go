@@ -132,6 +132,9 @@ func projectScenarios() map[string]string {
 			look around @ 7`,
 		"a plan shows that a volume returns to an older image": `
 			open a window @shop/web 91; detach the volume; roll back @ 82; agent: apply and confirm`,
+		"a held commit leaves a service without an old value alone": `
+			apply and confirm @shop/web 0 shared release; push a commit @ 0; roll back only the code @ 15;
+			share a variable @ 4; apply @ 119; approve the commit @ 101`,
 		"a refused upgrade creates no database": `
 			protect or unprotect @site/web; developer: upgrade a database!; operator: upgrade a database`,
 		"a commit with an earlier tag is held before its migration": `

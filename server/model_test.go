@@ -140,7 +140,9 @@ func (m *model) prepare(change func() error) error {
 	m.user, m.actor = nil, nil
 	m.programs.with(func() { failing, m.programs.failing = m.programs.failing, false })
 	err := change()
-	m.user = user
+	if m.user = user; user != nil {
+		m.letLeaderFinish()
+	}
 	m.checkpoint()
 	m.programs.with(func() { m.programs.failing = failing })
 	return err

@@ -92,6 +92,8 @@ func (c *checkout) applyAroundRollbacks(ctx context.Context, whole *api.ProjectP
 			file.Project.Skipped = append(file.Project.Skipped, s.Name)
 		case p.Source.Services[s.Name].Commit != c.commit.Commit:
 			return nil
+		case !c.hasOldValue(p.Source.Services[s.Name]): // it may differ from the file, because a user has applied another
+			file.Project.Skipped = append(file.Project.Skipped, s.Name)
 		default:
 			file.Project.Services = append(file.Project.Services, s)
 		}
@@ -107,4 +109,14 @@ func (c *checkout) applyAroundRollbacks(ctx context.Context, whole *api.ProjectP
 		return nil
 	}
 	return err
+}
+
+// hasOldValue reports whether the file has copied a shared variable into a service, and that variable has changed since.
+func (c *checkout) hasOldValue(applied cluster.AppliedService) bool {
+	for key, revision := range applied.Shared {
+		if c.shared[key].Shared != revision {
+			return true
+		}
+	}
+	return false
 }
