@@ -71,7 +71,7 @@ func (m *model) observeConnections() error {
 				}
 				other := meanings[c.host+c.password]
 				if err == nil && other != "" && other != db && !m.warnsOf(db, string(other)) && !m.warnsOf(other, string(db)) {
-					err = fmt.Errorf("the same URL leads to %s and to %s", other, db)
+					err = fmt.Errorf("the URL of %s leads to %s, but in %s of %s to %s", c.host, other, c.variable, app.Name, db)
 				}
 				errs, meanings[c.host+c.password] = append(errs, err), db
 			}

@@ -134,7 +134,11 @@ func projectScenarios() map[string]string {
 			open a window @shop/web 91; detach the volume; roll back @ 82; agent: apply and confirm`,
 		"a held commit leaves a service without an old value alone": `
 			apply and confirm @shop/web 0 shared release; push a commit @ 0; roll back only the code @ 15;
-			share a variable @ 4; apply @ 119; approve the commit @ 101`,
+			share a variable @ 4; apply @ 119; approve the commit @ 101!`,
+		"the upgrade of a leftover database still names the current one": `
+			apply and confirm @site/web 0 no-database outside-link release; push a commit @ 0; look around @site-qa/web 44;
+			reading agent: check the image @staging 22!; upgrade a database @site/web 37; apply @site/store 64 variable failing!;
+			upgrade a database @ 92`,
 		"a refused upgrade creates no database": `
 			protect or unprotect @site/web; developer: upgrade a database!; operator: upgrade a database`,
 		"a commit with an earlier tag is held before its migration": `

@@ -278,8 +278,10 @@ func (c MoveUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 	app.Upgrade = &cluster.Upgrade{Other: other.Name, Serves: serves, Phase: c.To, Since: c.At}
 	other.Upgrade = &cluster.Upgrade{Other: app.Name, Serves: !serves, Phase: c.To, Since: c.At}
 	if c.To == cluster.UpgradeEnding && d.State().Settings().FeatureLevel >= cluster.LevelOrigins {
-		if app.Successor, other.Successor = "", app.Identity(); !serves {
-			app.Successor, other.Successor = other.Identity(), ""
+		if serves {
+			succeed(d.State(), &app, &other)
+		} else {
+			succeed(d.State(), &other, &app)
 		}
 	}
 	d.PutApp(app)
@@ -290,4 +292,14 @@ func (c MoveUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 			other.Name, c.App)
 	}
 	return Outcome{}, nil
+}
+
+// succeed records that next has the current data of old. If old was left over from an earlier upgrade whose result is in
+// use, next lacks the same writes.
+func succeed(s *cluster.State, next, old *cluster.App) {
+	if current := s.AppWithID(old.Successor); current != nil && current.Name != next.Name && s.LinkedTo(current.Name) != nil {
+		next.Successor = old.Successor
+		return
+	}
+	next.Successor, old.Successor = "", next.Identity()
 }
