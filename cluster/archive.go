@@ -45,12 +45,14 @@ type Archive struct {
 	EndedAt time.Time `json:"ended_at,omitzero"`
 	// Replaced is set if it ended with a restore in place. The next archive of the volume was created at EndedAt.
 	Replaced bool `json:"replaced,omitempty"`
+	// KeptIn is the volume that kept the replaced data, from LevelOrigins on.
+	KeptIn VolumeID `json:"-" cbor:"kept_in,omitempty"`
 	// Undecided is set if no user has turned the schedule on or off, so that a bucket turns it on.
 	Undecided bool `json:"-" cbor:"undecided,omitempty"`
 	// Successor is the archive that continues this one, which ended because its backups were dated in the future.
 	Successor ArchiveID `json:"successor,omitempty"`
 	// Origin is the backup that a restore in place has put into the volume, or nil. A recovery uses it while the archive
-	// has no backup of its own.
+	// has no backup of its own. A zero moment means the latest data.
 	Origin *BackupPoint `json:"-" cbor:"origin,omitempty"`
 	// Rehearsal is the latest restore test, or nil before the first.
 	Rehearsal *Rehearsal `json:"rehearsal,omitempty"`
@@ -95,6 +97,8 @@ type BackupSettings struct {
 	// RestoredAt is the time of the cluster's last restore from a backup, or zero. Only a restore writes it. It keeps
 	// the cluster's scheduled backups apart from the original cluster's.
 	RestoredAt time.Time `json:"restored_at,omitzero"`
+	// Test is set if that restore was a test, whose cluster only reads the bucket. Only a restore writes it.
+	Test bool `json:"-" cbor:"test,omitempty"`
 }
 
 // Bucket is a location in S3-compatible storage.

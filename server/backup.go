@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"paas/api"
@@ -104,7 +103,7 @@ func (a *saver) gather(ctx context.Context, st *cluster.State) (*cluster.State, 
 	}
 	st = a.Store.State() // what no server has any more is not in it
 	var there []cluster.Image
-	for _, image := range servingImages(st) {
+	for _, image := range backupfile.Required(st).Images {
 		err := a.images.Ensure(ctx, image)
 		if cluster.KindOf(err) == cluster.KindNotFound { // its app cannot serve today, either
 			a.Log.Warn("image is missing from the backup: no server has it", "repository", image.Repository, "digest", image.Digest)
@@ -121,35 +120,12 @@ func (a *saver) gather(ctx context.Context, st *cluster.State) (*cluster.State, 
 	return st, there, nil
 }
 
-// servingImages are those of current releases, and of those that are being deployed.
-func servingImages(st *cluster.State) []cluster.Image {
-	var all []cluster.Image
-	for app := range st.Apps() {
-		versions := []cluster.ReleaseVersion{app.Current}
-		if x := st.ActiveDeployment(app.Name); x != nil {
-			versions = append(versions, x.Release)
-		}
-		for _, v := range versions {
-			r, err := st.Release(app.Name, v)
-			if err != nil {
-				continue
-			}
-			for _, image := range r.Images() {
-				if image.Repository != "" && !slices.Contains(all, image) {
-					all = append(all, image)
-				}
-			}
-		}
-	}
-	return all
-}
-
 // write streams all parts.
 func (a *saver) write(ctx context.Context, out backupfile.PartWriter, st *cluster.State, images []cluster.Image) error {
 	if err := out.WritePart(backupfile.PartHead{Kind: backupfile.PartState}, func(w io.Writer) error { return codec.WriteBackup(w, st) }); err != nil {
 		return err
 	}
-	for app := range st.RepositoryOwners() {
+	for _, app := range backupfile.Required(st).Repositories {
 		if err := a.packRepository(ctx, st, app, out.WritePart); err != nil {
 			return fmt.Errorf("back up the repository of %s: %w", app.Name, err)
 		}
@@ -171,13 +147,10 @@ func (a *saver) write(ctx context.Context, out backupfile.PartWriter, st *cluste
 	return out.WritePart(backupfile.PartHead{Kind: backupfile.PartEnd}, nil)
 }
 
-// packRepository gives add the part with all that an app's branches and tags lead to, if it has any.
+// packRepository gives add the part with all that an app's branches and tags lead to.
 func (a *saver) packRepository(ctx context.Context, st *cluster.State, app *cluster.App,
 	add func(backupfile.PartHead, func(io.Writer) error) error) error {
 	repos, record := a.git.Repositories(), st.Repository(app.Name)
-	if record == nil || len(record.Refs) == 0 || app.Destroying {
-		return nil
-	}
 	repo := repos.Path(app.Key())
 	ends, err := git.Shallow(repo)
 	if err != nil {

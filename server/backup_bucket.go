@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"time"
@@ -31,6 +32,8 @@ type BucketSource struct {
 	Backup string
 	// Wait is the time that the restored cluster gives hosts with volumes to return, before it refills the volumes.
 	Wait time.Duration
+	// Test restores a cluster that writes nothing to the bucket, and starts no background work.
+	Test bool
 }
 
 // BucketBackup describes a backup in a bucket, and the effect of restoring it on each volume.
@@ -38,6 +41,8 @@ type BucketBackup struct {
 	*backupfile.Verified
 	Backup  statebackup.Backup `json:"backup"`
 	Volumes []RestoredVolume   `json:"volumes,omitempty"`
+	// Warnings names the newer data in the bucket that a restore of this backup does not get.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // RestoredVolume is a volume in a backup of the state.
@@ -96,7 +101,13 @@ func ListBucket(ctx context.Context, from BucketSource) ([]statebackup.Backup, e
 // VerifyBucket reads a whole backup in a bucket, and lists the backups of its volumes.
 func VerifyBucket(ctx context.Context, from BucketSource) (*BucketBackup, error) {
 	keep := func(st *cluster.State, _ backupfile.Head, _ []RestoredVolume) (*cluster.State, error) { return st, nil }
-	return from.read(ctx, keep, backupfile.Verify)
+	b, err := from.read(ctx, keep, backupfile.Verify)
+	for i := 0; err == nil && i < len(b.Volumes); i++ {
+		if v := &b.Volumes[i]; v.Until.IsZero() { // its cluster probably still runs
+			v.Advice = fmt.Sprintf("make one: paas volumes backup %s -a %s", v.Name, v.App)
+		}
+	}
+	return b, err
 }
 
 // RestoreBucket is Restore for a backup in a bucket. The server that starts in dir then refills the volumes that no
@@ -113,7 +124,10 @@ func RestoreBucket(ctx context.Context, dir string, from BucketSource) (*BucketB
 		secret, err := sealer.Seal([]byte(from.Secret.Reveal()), databases.BucketPurpose)
 		now := time.Now().UTC()
 		st = databases.WithInheritedArchives(withNodesDown(withAdvice(st, volumes, now), now), now, from.Wait)
-		return asRestored(withBucket(st, from.Bucket, secret), now), err
+		if st = asRestored(withBucket(st, from.Bucket, secret), now); from.Test {
+			st = asRestoreTest(st, now)
+		}
+		return st, err
 	}, func(passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error) {
 		return Restore(ctx, dir, passphrase, r)
 	})
@@ -145,6 +159,14 @@ func (s BucketSource) read(ctx context.Context, change stateChange, take backupT
 	_, st, err := codec.ReadBackup(file)
 	if err != nil {
 		return nil, err
+	}
+	if s.Backup == "" {
+		if err := checkOriginalStopped(ctx, st, repository, found.Backup, all); err != nil {
+			return nil, err
+		}
+	}
+	if st, found.Warnings, err = withLatestArchives(ctx, st, bucket, repository.Key, all); err != nil {
+		return nil, unreadableBucket(err)
 	}
 	if found.Volumes, err = volumesIn(ctx, repository, databases.WithInheritedArchives(st, time.Now(), 0), st); err != nil {
 		return nil, unreadableBucket(err)
@@ -187,11 +209,7 @@ func volumesIn(ctx context.Context, repository statebackup.Repository, restored,
 		}
 		found := RestoredVolume{App: v.App, Name: v.Name}
 		for _, point := range databases.RecoveryPoints(restored, v) {
-			vault, err := archive.NewVault(repository.Storage, point.Archive, repository.Key)
-			if err != nil {
-				return nil, err
-			}
-			pieces, err := vault.List(ctx)
+			pieces, err := piecesOf(ctx, repository, point.Archive)
 			if err != nil {
 				return nil, err
 			}

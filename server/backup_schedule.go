@@ -51,6 +51,7 @@ type stateProgress struct {
 	fork             time.Time          // the last restore of another cluster from these backups
 	listedAt, pruned time.Time
 	failures         int
+	described        map[cluster.ArchiveID]bool
 }
 
 // Run makes backups whenever they are due, until ctx ends.
@@ -60,12 +61,12 @@ func (s *stateBackups) Run(ctx context.Context) error {
 	for {
 		st, began := s.Store.State(), time.Now()
 		if settings := st.BackupSettings(); settings != p.settings {
-			p = stateProgress{settings: settings}
+			p = stateProgress{settings: settings, described: map[cluster.ArchiveID]bool{}}
 			s.archives.ReportStateBackup(nil)
 		}
 		var made bool
 		var err error
-		if p.settings != nil && p.settings.Bucket != nil {
+		if p.settings != nil && p.settings.Bucket != nil && !p.settings.Test {
 			made, err = s.saveIfDue(ctx, &p)
 			s.report(ctx, &p, err)
 		}
@@ -104,6 +105,8 @@ func (s *stateBackups) saveIfDue(ctx context.Context, p *stateProgress) (made bo
 	if err != nil || bucket == nil {
 		return false, cmp.Or(err, errors.New("the bucket settings are not usable; set them again: paas backup storage set URL"))
 	}
+	undescribed := describeArchives(ctx, s.Store.State(), bucket, key, p) // the newest state needs no descriptions
+	defer func() { err = cmp.Or(err, undescribed) }()
 	repository := statebackup.Repository{Storage: bucket, Key: key}
 	if time.Since(p.listedAt) >= stateListEvery {
 		if err := s.list(ctx, repository, p); err != nil {
@@ -119,7 +122,8 @@ func (s *stateBackups) saveIfDue(ctx context.Context, p *stateProgress) (made bo
 		return false, err
 	}
 	if time.Since(p.pruned) >= statePruneEvery {
-		if err := repository.Prune(ctx, p.settings.RestoredAt, time.Now()); err != nil && ctx.Err() == nil {
+		err := errors.Join(repository.Prune(ctx, p.settings.RestoredAt, time.Now()), pruneDescriptions(ctx, s.Store.State(), bucket, key))
+		if err != nil && ctx.Err() == nil {
 			s.Log.Warn("failed to remove old backups of the cluster state", "err", err)
 		}
 		p.pruned = time.Now()
@@ -154,7 +158,7 @@ func (s *stateBackups) save(ctx context.Context, repository statebackup.Reposito
 		return err
 	}
 	var lacks error
-	for app := range s.Store.State().Apps() {
+	for app := range s.Store.State().RepositoryOwners() {
 		lacks = cmp.Or(lacks, s.git.Sync(ctx, app.Name))
 	}
 	st, err := s.Store.Read(ctx)
@@ -196,7 +200,7 @@ func addPart(ctx context.Context, w *statebackup.Writer, h backupfile.PartHead, 
 
 // addRepositories adds all repositories that it can, and returns the first failure.
 func (s *stateBackups) addRepositories(ctx context.Context, w *statebackup.Writer, st *cluster.State) (first error) {
-	for app := range st.Apps() {
+	for _, app := range backupfile.Required(st).Repositories {
 		err := s.packRepository(ctx, st, app, func(h backupfile.PartHead, body func(io.Writer) error) error {
 			key := []string{backupfile.PartGit, string(app.Key()), strings.Join(h.Shallow, ",")}
 			for _, ref := range st.Repository(app.Name).Refs {
@@ -213,7 +217,7 @@ func (s *stateBackups) addRepositories(ctx context.Context, w *statebackup.Write
 
 // addImages adds all images that it can, and returns the first failure. An image that no server has cannot run, either.
 func (s *stateBackups) addImages(ctx context.Context, w *statebackup.Writer, st *cluster.State) (first error) {
-	for _, image := range servingImages(st) {
+	for _, image := range backupfile.Required(st).Images {
 		err := s.images.Read(ctx, image, func(p registry.Piece) error {
 			return addPart(ctx, w, backupfile.PartHead{Kind: backupfile.PartImage, Content: p.Content, Size: p.Size}, p.Digest, func(to io.Writer) error {
 				_, err := io.Copy(to, p.Body)

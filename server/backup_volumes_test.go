@@ -89,7 +89,7 @@ func TestARecoveryFallsBackToAnIntactBackupAndSaysSo(t *testing.T) {
 	var newest string
 	s3.Lock()
 	for key := range s3.Objects {
-		if folder, _, _ := strings.Cut(key, "/"); cluster.ArchiveID(folder) == id {
+		if folder, _, _ := strings.Cut(key, "/"); cluster.ArchiveID(folder) == id && strings.Contains(key, "_full_") {
 			newest = max(newest, key)
 		}
 	}

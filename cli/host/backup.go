@@ -196,7 +196,7 @@ func isBucket(source string) bool {
 
 // noBucketFlags rejects the flags that apply only to a bucket.
 func noBucketFlags(in *command.Invocation, hint string) error {
-	for _, name := range []string{"key-id", "secret", "region", "ca", "backup", "wait-for-hosts"} {
+	for _, name := range []string{"key-id", "secret", "region", "ca", "backup", "wait-for-hosts", "test"} {
 		if in.IsSet(name) {
 			return cluster.Invalid("bucket", "--%s requires a bucket URL", name).WithHint(hint)
 		}

@@ -28,7 +28,7 @@ func bucketSource(in *command.Invocation, url string) (server.BucketSource, erro
 
 func sourceOf(r *service.Restore) server.BucketSource {
 	return server.BucketSource{Bucket: &cluster.Bucket{URL: r.URL, KeyID: r.KeyID, Region: r.Region, CA: r.CA},
-		Secret: r.Secret, Passphrase: r.Passphrase, Backup: r.Backup, Wait: r.Wait}
+		Secret: r.Secret, Passphrase: r.Passphrase, Backup: r.Backup, Wait: r.Wait, Test: r.Test}
 }
 
 func listBucket(ctx context.Context, in *command.Invocation) error {
@@ -74,6 +74,12 @@ func printBucketContents(o *display.Output, b *server.BucketBackup) {
 			o.Printf("  volume %s of %s: data until %s\n", v.Name, v.App, format.Second(v.Until))
 		}
 	}
+	for _, text := range b.Warnings {
+		o.Warnf("%s", text)
+	}
+	if len(b.LostRepositories) > 0 {
+		o.Warnf("the backup lacks the Git repositories of %s; push to each one again", display.Join(b.LostRepositories))
+	}
 	if len(b.NeedPush) > 0 {
 		o.Warnf("the backup has no images for %s; deploy each one again: git push paas main", display.Join(b.NeedPush))
 	}
@@ -116,6 +122,9 @@ func fillFromBucket(ctx context.Context, dir string, from *service.Restore) (*se
 func printRestored(o *display.Output, dir string, b *server.BucketBackup, from *service.Restore) {
 	o.Done("%s restored from backup %s, %s%s", dir, b.Backup.ID, format.Count(b.Apps, "app"), withImages(b.Verified))
 	printBucketContents(o, b)
+	if from.Test {
+		o.Notef("This is a restore test: it writes nothing to the bucket, and its jobs and workers are stopped.\n")
+	}
 	if len(b.Volumes) > 0 {
 		o.Notef("The server waits %s for nodes that still have these volumes, then restores the rest from the "+
 			"bucket.\n", from.Wait)

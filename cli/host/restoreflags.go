@@ -22,7 +22,7 @@ func ReadRestore(in *command.Invocation, url string) (*service.Restore, error) {
 	}
 	passphrase, err := backupPassphrase(in)
 	return &service.Restore{URL: url, KeyID: b.KeyID, Region: b.Region, CA: b.CA, Secret: secret, Passphrase: passphrase,
-		Backup: in.String("backup"), Wait: patience}, err
+		Backup: in.String("backup"), Wait: patience, Test: in.Bool("test")}, err
 }
 
 // NoRestoreFlags rejects RestoreFlags, for a command without --restore.

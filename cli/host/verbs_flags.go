@@ -92,7 +92,8 @@ func sourceFlags() []cli.Flag {
 // RestoreFlags returns the flags of a restore from a bucket.
 func RestoreFlags() []cli.Flag {
 	return append(sourceFlags(), &cli.StringFlag{Name: "wait-for-hosts", Value: "1m",
-		Usage: "`DURATION`: how long to wait for nodes that still have volumes before restoring those from the bucket"})
+		Usage: "`DURATION`: how long to wait for nodes that still have volumes before restoring those from the bucket"},
+		&cli.BoolFlag{Name: "test", Usage: "only test the restore: write nothing to the bucket, and start no job, worker, source or notification"})
 }
 
 func releaseKeyFlag() cli.Flag {

@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"encoding/json"
 	"time"
 
 	"paas/cluster"
@@ -22,6 +23,34 @@ type Restore struct {
 	Backup string `json:"backup,omitempty"`
 	// Wait is the time that nodes with volumes get to return.
 	Wait time.Duration `json:"wait"`
+	// Test restores a cluster that writes nothing to the bucket, and starts no background work.
+	Test bool `json:"-"`
+}
+
+// restoreJSON is the form in which a Restore reaches a host. A test has its URL in another field, so that a version which does
+// not know tests refuses it, and does not start a second production cluster.
+type restoreJSON struct {
+	plainRestore
+	TestURL string `json:"test_url,omitempty"`
+}
+
+type plainRestore Restore
+
+func (r Restore) MarshalJSON() ([]byte, error) {
+	out := restoreJSON{plainRestore: plainRestore(r)}
+	if r.Test {
+		out.URL, out.TestURL = "", r.URL
+	}
+	return json.Marshal(out)
+}
+
+func (r *Restore) UnmarshalJSON(data []byte) error {
+	var in restoreJSON
+	err := json.Unmarshal(data, &in)
+	if *r = Restore(in.plainRestore); in.TestURL != "" {
+		r.URL, r.Test = in.TestURL, true
+	}
+	return err
 }
 
 // checkRestore refuses to restore over a node, unless that came from the same bucket: the command is being repeated.

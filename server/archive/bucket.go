@@ -70,7 +70,10 @@ func (b *Bucket) List(ctx context.Context, id cluster.ArchiveID) (map[string]int
 
 // Folders returns the names of the folders that begin with prefix.
 func (b *Bucket) Folders(ctx context.Context, prefix string) (names []string, err error) {
-	for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: path.Join(b.folder, prefix)}) {
+	if b.folder != "" {
+		prefix = b.folder + "/" + prefix
+	}
+	for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix}) {
 		if o.Err != nil {
 			return nil, outgoing.Explain(o.Err)
 		}

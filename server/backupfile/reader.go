@@ -24,6 +24,8 @@ type Verified struct {
 	ImageBytes   int64 `json:"image_bytes,omitempty"`
 	// NeedPush lists the apps with a release whose image the backup lacks.
 	NeedPush []cluster.AppName `json:"need_push,omitempty"`
+	// LostRepositories lists the required repositories that a backup with parts lacks.
+	LostRepositories []cluster.AppName `json:"lost_repositories,omitempty"`
 	// Services lists the services whose settings and passwords it holds. It has none of their data.
 	Services []cluster.AppName `json:"services,omitempty"`
 }
@@ -108,6 +110,7 @@ func (b *Reader) checkKey() error {
 func (b *Reader) Each(take func(PartHead, io.Reader) error) (*Verified, error) {
 	v := &Verified{BackupHeader: *b.header}
 	images := map[string]bool{} // by the digest of their manifests
+	repositories := map[cluster.AppName]bool{}
 	for b.parts != nil {
 		h, err := b.parts.next()
 		if err != nil {
@@ -118,7 +121,7 @@ func (b *Reader) Each(take func(PartHead, io.Reader) error) (*Verified, error) {
 		}
 		switch {
 		case h.Kind == PartGit:
-			v.Repositories++
+			v.Repositories, repositories[h.App] = v.Repositories+1, true
 		case h.Kind == PartImage && h.Content.Kind == cluster.ContentManifest:
 			images[h.Content.Digest] = true
 		}
@@ -132,6 +135,11 @@ func (b *Reader) Each(take func(PartHead, io.Reader) error) (*Verified, error) {
 	if b.parts != nil {
 		if n, err := io.Copy(io.Discard, io.MultiReader(b.parts, b.Rest)); err != nil || n > 0 {
 			return nil, Damaged("it is truncated or has trailing data").Wrap(err)
+		}
+	}
+	for _, owner := range Required(b.State).Repositories {
+		if b.parts != nil && !repositories[owner.Name] {
+			v.LostRepositories = append(v.LostRepositories, owner.Name)
 		}
 	}
 	b.count(v, images)

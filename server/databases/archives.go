@@ -66,7 +66,8 @@ func (a *Backups) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKee
 	if err != nil {
 		return nil, err
 	}
-	replicator, err := archive.NewReplicator(archive.Config{ID: id, Key: key, Folder: a.local, Name: a.ownPlace(), Others: a.others})
+	replicator, err := archive.NewReplicator(archive.Config{ID: id, Key: key, Folder: a.local, Name: a.ownPlace(),
+		Others: func() map[string]archive.Location { return a.others(id) }})
 	if err != nil {
 		return nil, err
 	}
@@ -102,20 +103,28 @@ func (a *Backups) Key(ctx context.Context) (cluster.Redacted, error) {
 	return cluster.Redacted(key), err
 }
 
-// others returns the other servers that are up, and the bucket.
-func (a *Backups) others() map[string]archive.Location {
+// others returns the other servers that are up, and the bucket. A restore test has the bucket only for the archives that
+// it has inherited, which it never writes.
+func (a *Backups) others(of cluster.ArchiveID) map[string]archive.Location {
 	st, places := a.Store.State(), map[string]archive.Location{}
 	for name, id := range a.otherServers(st) {
 		places[name] = archive.Peer(func(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
 			return a.peers.Request(ctx, id, method, path, body)
 		})
 	}
-	if settings := st.BackupSettings(); settings != nil && settings.Bucket != nil {
+	x, settings := st.Archive(of), st.BackupSettings()
+	if settings != nil && settings.Bucket != nil && (!settings.Test || x != nil && x.Inherited != nil) {
 		if bucket := a.BucketFor(settings); bucket != nil {
 			places[settings.Bucket.URL] = bucket
 		}
 	}
 	return places
+}
+
+// RestoreTestError explains why a restore test makes no off-site backups.
+func RestoreTestError() error {
+	return cluster.Conflict("bucket", "this cluster is a restore test, and writes to no bucket").
+		WithHint("to use it in production, restore again without --test")
 }
 
 // BucketFor returns the one client of the bucket; nil if the settings cannot be used.

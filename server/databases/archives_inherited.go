@@ -24,8 +24,9 @@ func InheritedBy(st *cluster.State, v *cluster.Volume) []*cluster.Archive {
 // RecoveryPoints returns what a recovery may restore into a volume, the best first. A zero moment means the latest.
 func RecoveryPoints(st *cluster.State, v *cluster.Volume) (all []cluster.BackupPoint) {
 	for _, x := range InheritedBy(st, v) {
-		if all = append(all, cluster.BackupPoint{Archive: x.ID}); x.Origin != nil && st.Archive(x.Origin.Archive) != nil {
-			all = append(all, *x.Origin)
+		all = append(all, cluster.BackupPoint{Archive: x.ID})
+		for x.Origin != nil && st.Archive(x.Origin.Archive) != nil && !slices.Contains(all, *x.Origin) {
+			all, x = append(all, *x.Origin), st.Archive(x.Origin.Archive)
 		}
 	}
 	return all

@@ -142,6 +142,9 @@ func (a *Backups) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, er
 }
 
 func (a *Backups) SetBackupStorage(ctx context.Context, in api.BackupStorage) error {
+	if settings := a.Store.State().BackupSettings(); settings != nil && settings.Test {
+		return RestoreTestError()
+	}
 	set := command.SetBucket{By: a.By(ctx), Bucket: in.Bucket}
 	if in.Bucket != nil {
 		bucket, err := a.openBucket(in.Bucket, in.Secret)

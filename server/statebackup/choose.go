@@ -54,10 +54,27 @@ func Choose(all []Backup, id string) (Backup, error) {
 		seen[b.RestoredAt.UnixMilli()] = true
 	}
 	if len(rivals) > 1 {
-		return Backup{}, cluster.Conflict("backup", "several copies of the cluster ran at the same time").
-			Because("their latest backups are %s", strings.Join(rivals, ", and ")).WithHint("choose one: add --backup ID")
+		return Backup{}, forkError(rivals)
 	}
 	return newest, nil
+}
+
+// CheckOriginal returns the refusal of Choose if newest is of a restored cluster whose original wrote data until a later time.
+func CheckOriginal(all []Backup, newest Backup, until time.Time) error {
+	if !until.After(newest.RestoredAt) || newest.At.Sub(until) >= 2*Every {
+		return nil
+	}
+	for _, b := range slices.Backward(all) {
+		if b.RestoredAt.Before(newest.RestoredAt) {
+			return forkError([]string{newest.describe(), b.describe() + ", which wrote data until " + format.Second(until)})
+		}
+	}
+	return nil
+}
+
+func forkError(rivals []string) error {
+	return cluster.Conflict("backup", "several copies of the cluster ran at the same time").
+		Because("their latest backups are %s", strings.Join(rivals, ", and ")).WithHint("choose one: add --backup ID")
 }
 
 func (b Backup) describe() string { return fmt.Sprintf("%s of %s", b.ID, b.Origin()) }

@@ -32,6 +32,8 @@ var addedSinceFormat4 = map[string]string{
 	"command.ChangeConfig.Claim":          "its proposer checks the level",
 	"command.SetTraffic.Claim":            "its proposer checks the level",
 	"cluster.App.rejections":              "recordRejection checks the level",
+	"cluster.Archive.kept_in":             "finishInPlace checks the level",
+	"cluster.BackupSettings.test":         "only a restore writes it, into a cluster of one server",
 	"cluster.App.reverted":                "recordRejection checks the level",
 	"cluster.ProjectSource.services":      "it comes from AppliedCommit.Services",
 	"command.AppliedCommit.Services":      "its proposer checks the level",

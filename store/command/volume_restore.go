@@ -101,13 +101,28 @@ func finishInPlace(b By, d *cluster.Draft, v *cluster.Volume) error {
 		ended, next := *found, *found
 		ended.EndedAt, ended.Scheduled, ended.Replaced = b.At, false, true
 		next.ID, next.CreatedAt, next.Rehearsal, next.VerifiedAt = archiveIDOf(v.Copy), b.At, nil, time.Time{}
-		if next.Origin = nil; v.Copy.Archive != "" {
-			next.Origin = &cluster.BackupPoint{Archive: v.Copy.Archive, Moment: v.Copy.Moment}
+		if next.Origin = originOf(d.State(), v); d.State().Settings().FeatureLevel >= cluster.LevelOrigins {
+			ended.KeptIn = old.ID
 		}
 		d.PutArchive(ended)
 		d.PutArchive(next)
 	}
 	return renewStandby(b, d, v)
+}
+
+// originOf returns the backup with the data of the target v, or nil. An undo brings back a kept volume, whose data is at the
+// end of the archive that it had.
+func originOf(s *cluster.State, v *cluster.Volume) (origin *cluster.BackupPoint) {
+	if v.Copy.Archive != "" {
+		return &cluster.BackupPoint{Archive: v.Copy.Archive, Moment: v.Copy.Moment}
+	}
+	var ended time.Time
+	for x := range s.Archives() {
+		if x.App == v.App && x.KeptIn == cmp.Or(v.Copy.Source, v.ID) && x.EndedAt.After(ended) {
+			origin, ended = &cluster.BackupPoint{Archive: x.ID}, x.EndedAt
+		}
+	}
+	return origin
 }
 
 // renewStandby gives the standby of a restored database an empty volume, into which it copies the primary. target is the

@@ -1,0 +1,96 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"paas/cluster"
+	"paas/cluster/format"
+	"paas/server/archive"
+	"paas/server/lineage"
+	"paas/server/statebackup"
+)
+
+// describeArchives gives each archive of the cluster its description in the bucket, once in a leader's term.
+func describeArchives(ctx context.Context, st *cluster.State, bucket *archive.Bucket, key cluster.Redacted, p *stateProgress) error {
+	for _, d := range lineage.Describe(st) {
+		if p.described[d.ID] {
+			continue
+		}
+		if err := bucket.Describe(ctx, key, d); err != nil {
+			return err
+		}
+		p.described[d.ID] = true
+	}
+	return nil
+}
+
+// pruneDescriptions removes the descriptions of the cluster's archives that have expired.
+func pruneDescriptions(ctx context.Context, st *cluster.State, bucket *archive.Bucket, key cluster.Redacted) error {
+	all, _, err := bucket.Descriptions(ctx, key)
+	for _, d := range all {
+		if err == nil && d.Cluster.Equal(st.BackupSettings().RestoredAt) && st.Archive(d.ID) == nil {
+			err = bucket.RemoveDescription(ctx, d.ID)
+		}
+	}
+	return err
+}
+
+// withLatestArchives returns the state of a backup with the archives that its cluster began afterwards. The warnings name the
+// newer data that a recovery from it does not get.
+func withLatestArchives(
+	ctx context.Context, st *cluster.State, bucket *archive.Bucket, key cluster.Redacted, all []statebackup.Backup,
+) (_ *cluster.State, warnings []string, err error) {
+	described, damaged, err := bucket.Descriptions(ctx, key)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, id := range damaged {
+		if st.Archive(id) == nil {
+			warnings = append(warnings, fmt.Sprintf("directory %s in the bucket has a damaged description, and may have newer data", id))
+		}
+	}
+	st, elsewhere := lineage.Follow(st, described)
+	for _, d := range elsewhere {
+		text := fmt.Sprintf("the cluster restored at %s has other data for volume %s of %s", format.Second(d.Cluster), d.Volume, d.App)
+		for _, b := range slices.Backward(all) {
+			if b.RestoredAt.Equal(d.Cluster) {
+				text += "; to get that instead, restore with --backup " + b.ID
+				break
+			}
+		}
+		warnings = append(warnings, text)
+	}
+	return st, warnings, nil
+}
+
+// checkOriginalStopped refuses to guess between a restored cluster and an original that kept writing data. st is the state
+// of newest. The original may have made no backup of its own state since, so statebackup.Choose cannot see that.
+func checkOriginalStopped(
+	ctx context.Context, st *cluster.State, repository statebackup.Repository, newest statebackup.Backup, all []statebackup.Backup,
+) error {
+	var until time.Time
+	for x := range st.Archives() {
+		if x.Inherited == nil || x.Inherited.Volume == "" {
+			continue
+		}
+		pieces, err := piecesOf(ctx, repository, x.ID)
+		if err != nil {
+			return unreadableBucket(err)
+		}
+		if len(pieces) > 0 && pieces.End().After(until) {
+			until = pieces.End()
+		}
+	}
+	return statebackup.CheckOriginal(all, newest, until)
+}
+
+func piecesOf(ctx context.Context, repository statebackup.Repository, id cluster.ArchiveID) (archive.Pieces, error) {
+	vault, err := archive.NewVault(repository.Storage, id, repository.Key)
+	if err != nil {
+		return nil, err
+	}
+	return vault.List(ctx)
+}
