@@ -167,8 +167,9 @@ func (all Pieces) bypass(full Piece) bool {
 const day = 24 * time.Hour
 
 // Expired returns the pieces that no restore to a moment since horizon needs. Backups without a log that are more than
-// a day older than the newest one are thinned to the first of each day. The backup at the moment proven is kept.
-func (all Pieces) Expired(horizon, proven time.Time) Pieces {
+// a day older than the newest one are thinned to the first of each day, except for those that are marked as a
+// RestorePoint or dated at one of points. The backup at the moment proven is kept.
+func (all Pieces) Expired(horizon, proven time.Time, points ...time.Time) Pieces {
 	horizon = cluster.Earlier(horizon, proven)
 	var oldest, previous Piece
 	for _, p := range all {
@@ -180,9 +181,10 @@ func (all Pieces) Expired(horizon, proven time.Time) Pieces {
 	thinBefore := all.Newest(Full).Time().Add(-day)
 	for _, p := range all {
 		sameDay := previous.Until != 0 && p.Time().Truncate(day).Equal(previous.Time().Truncate(day))
+		kept := p.Cursor == RestorePoint || p.Time().Equal(proven) || slices.ContainsFunc(points, p.Time().Equal)
 		switch {
 		case p.Kind == Log && p.Until < oldest.After, p.Kind == Full && p.Until < oldest.Until,
-			p.Kind == Full && p.After == 0 && sameDay && p.Time().Before(thinBefore) && !p.Time().Equal(proven):
+			p.Kind == Full && p.After == 0 && sameDay && p.Time().Before(thinBefore) && !kept:
 			expired = append(expired, p)
 		case p.Kind == Full:
 			previous = p

@@ -26,11 +26,16 @@ type Piece struct {
 	// After is Until of a log piece, or 0. A log piece continues that one without a gap. A full backup began
 	// after it, and needs the log pieces that follow it; with 0 it needs none.
 	After int64
-	// Cursor is the database's position at which the next log piece begins; see Position.
+	// Cursor is the database's position at which the next log piece begins; see Position. A full backup of data has
+	// none, or RestorePoint.
 	Cursor string
 	// Sum is the beginning of the file's SHA-256, in hexadecimal.
 	Sum string
 }
+
+// RestorePoint is the Cursor of a full backup that was made on request, which is never thinned. Versions that do not know
+// this mark restore such a backup like any other.
+const RestorePoint = "point"
 
 const sumBytes = 8
 

@@ -204,6 +204,15 @@ func (k *archiveKeeper) saveWhenDue(ctx context.Context) {
 
 // saveFull waits for a running full backup, and then makes one if it is still wanted.
 func (k *archiveKeeper) saveFull(ctx context.Context, wanted func() bool) error {
+	return k.saveMarked(ctx, "", wanted)
+}
+
+// saveRestorePoint makes a full backup that is kept for the whole retention period.
+func (k *archiveKeeper) saveRestorePoint(ctx context.Context) error {
+	return k.saveMarked(ctx, archive.RestorePoint, func() bool { return true })
+}
+
+func (k *archiveKeeper) saveMarked(ctx context.Context, mark string, wanted func() bool) error {
 	k.saving.Lock()
 	defer k.saving.Unlock()
 	if !wanted() {
@@ -218,7 +227,8 @@ func (k *archiveKeeper) saveFull(ctx context.Context, wanted func() bool) error 
 	err := k.replicator.Add(func(w io.Writer) (archive.Piece, error) {
 		after := k.replicator.Summary().Log.Until
 		until, err := k.writeFull(ctx, w)
-		return archive.Piece{Kind: archive.Full, After: after, Until: max(until, earliestFull(k.replicator.Summary()))}, err
+		until = max(until, earliestFull(k.replicator.Summary()))
+		return archive.Piece{Kind: archive.Full, After: after, Until: until, Cursor: mark}, err
 	})
 	if k.note(archive.Full, err) != nil {
 		return err
@@ -281,7 +291,11 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 		if !x.Scheduled && x.EndedAt.IsZero() {
 			horizon = time.Now().Add(-k.retention())
 		}
-		return k.replicator.Remove(ctx, all.Expired(horizon, x.VerifiedAt))
+		var points []time.Time
+		if _, logs := k.schedule(); x.Service != nil && !logs { // nothing else is both thinned and named by deployments
+			points = deploymentPoints(k.Store.State(), k.id)
+		}
+		return k.replicator.Remove(ctx, all.Expired(horizon, x.VerifiedAt, points...))
 	}
 	if err := k.replicator.Refresh(ctx); err != nil {
 		return err

@@ -81,7 +81,7 @@ func (a *Backups) BackUp(
 			return "the latest backup can be restored: " + result, control.Explain(err, "the latest backup failed its restore test", app)
 		}
 		r.Step("Creating a backup")
-		if err := k.saveFull(ctx, func() bool { return true }); err != nil {
+		if err := k.saveRestorePoint(ctx); err != nil {
 			return "", err
 		}
 		var places []string

@@ -51,6 +51,21 @@ func (a *Backups) newestMoment(ctx context.Context, id cluster.ArchiveID) (momen
 	return k.replicator.Summary().Log.Time()
 }
 
+// deploymentPoints returns the moments in an archive to which a rollback with data can return. It reads the deployments of
+// all apps, because one that is no longer linked to the database may be linked again.
+func deploymentPoints(st *cluster.State, id cluster.ArchiveID) (moments []time.Time) {
+	for app := range st.Apps() {
+		for x := range st.Deployments(app.Name) {
+			for _, p := range x.Data {
+				if p.Archive == id {
+					moments = append(moments, p.Moment)
+				}
+			}
+		}
+	}
+	return moments
+}
+
 // Restorable returns the moment that a restore of p gives, which is earlier than p.Moment if that backup was thinned out.
 func (s *Manager) Restorable(ctx context.Context, p cluster.DataPoint) (time.Time, error) {
 	if s.Store.State().Archive(p.Archive) == nil || p.Moment.IsZero() {
