@@ -130,7 +130,7 @@ func TestABadCloneChangesNothing(t *testing.T) {
 			"is not valid": {From: "shop", Environment: "Staging"}, "pull requests": {From: "shop", Environment: "pr-1"},
 			"no project": {From: "shp", Environment: "a"}, "no variable": {From: "shop", Environment: "a", Inherit: []string{"MOD"}},
 			"TITLE needs MODE": {From: "shop", Environment: "a", Inherit: []string{"TITLE"}}, "the app exists": {From: "shop", Environment: "taken"},
-			"has no backup": {From: "shop", Environment: "a", CopyData: true}, "has changed": {From: "shop", Environment: "a", IfPlan: "0"},
+			"has changed": {From: "shop", Environment: "a", IfPlan: "0"},
 		} {
 			if err := h.runTask(h.client, api.TaskStep{Clone: &in}); err == nil || !strings.Contains(err.Error(), fragment) {
 				t.Errorf("want %q: %v", fragment, err)

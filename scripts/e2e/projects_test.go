@@ -44,8 +44,6 @@ func TestAProjectOfExistingAppsGetsAStagingEnvironment(t *testing.T) {
 	prints("web", "status", "-p", "shop")
 	prints("", "logs", "--project", "shop")
 
-	h.fails("has no backup", "projects", "clone", "shop", "staging", "--copy-data", "--yes")
-	h.must(dir, "volumes", "backup", "data", "-a", "web")
 	prints("SMTP_URL", "projects", "clone", "shop", "staging", "--copy-data", "--inherit", "NAME,GREETING", "--yes")
 	serves("shop-staging-web.localhost/", "one [hello shop] []")
 	serves("shop-staging-web.localhost/note", "from production")

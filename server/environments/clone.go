@@ -102,10 +102,14 @@ func (c *clone) completePlan(ctx context.Context, plan *api.ProjectPlan) error {
 				plan.Notes = append(plan.Notes, api.PlanNote{Service: s.Name, Text: "volume " + string(v.Name) + " stays as an earlier attempt has left it"})
 				continue
 			}
-			if err := c.checkBackup(ctx, app, v); cluster.KindOf(err) == cluster.KindUnavailable {
+			switch needed, err := c.needsBackup(ctx, app, v); {
+			case cluster.KindOf(err) == cluster.KindUnavailable:
 				return err
-			} else if err != nil {
+			case err != nil:
 				plan.Refusals = append(plan.Refusals, api.PlanNote{Service: s.Name, Text: control.ErrorLine(err), Hint: hintOf(err)})
+			case needed:
+				plan.Notes = append(plan.Notes, api.PlanNote{Service: s.Name,
+					Text: fmt.Sprintf("volume %s of %s has no backup yet, and is backed up first", v.Name, app.Name)})
 			}
 			showRestore(&plan.Services[i], v)
 		}
@@ -182,6 +186,9 @@ func (m *Manager) Clone(ctx context.Context, r *control.Report, in api.CloneProj
 	if in.IfPlan != "" && in.IfPlan != plan.ID {
 		return cluster.Conflict("plan_stale", "nothing was cloned").Because("the project has changed since the plan was made").
 			WithHint("review the new plan, and start again")
+	}
+	if err := c.backUpSources(ctx, r); err != nil {
+		return err
 	}
 	r.Step("Creating %s", c.project.Name)
 	first, err := c.firstCommands(ctx)

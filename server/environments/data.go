@@ -26,20 +26,72 @@ func volumesWithData(st *cluster.State, app *cluster.App, s *api.ProjectService,
 	return all
 }
 
-func (m *Manager) checkBackup(ctx context.Context, app *cluster.App, v *cluster.Volume) error {
-	name, hint := v.Name, fmt.Sprintf("paas volumes backup %s -a %s", v.Name, app.Name)
+// findBackup returns an error of KindNotFound if a volume has no backup that can be restored.
+func (m *Manager) findBackup(ctx context.Context, app *cluster.App, v *cluster.Volume) error {
 	if app.Service != nil {
-		name, hint = "", "paas databases backup "+string(app.Name)
+		return m.config.Backups.CheckBackup(ctx, app.Name, "")
 	}
-	err := m.config.Backups.CheckBackup(ctx, app.Name, name)
+	return m.config.Backups.CheckBackup(ctx, app.Name, v.Name)
+}
+
+// explainMissing words an error of findBackup for users. It returns nil and temporary errors as they are.
+func explainMissing(ctx context.Context, app *cluster.App, v *cluster.Volume, err error) error {
 	if err == nil || ctx.Err() != nil || cluster.KindOf(err) == cluster.KindUnavailable {
 		return err
+	}
+	hint := fmt.Sprintf("paas volumes backup %s -a %s", v.Name, app.Name)
+	if app.Service != nil {
+		hint = "paas databases backup " + string(app.Name)
 	}
 	e := cluster.Conflict("data_backup", "volume %s of %s has no backup to copy", v.Name, app.Name).WithHint("create one: " + hint)
 	if cluster.KindOf(err) != cluster.KindNotFound {
 		e = e.Because("%s", control.ErrorLine(err))
 	}
 	return e
+}
+
+// needsBackup reports whether a clone has to back up a volume before it can copy it. It returns an error if the volume's
+// backups cannot be read, or if the user may not make one.
+func (m *Manager) needsBackup(ctx context.Context, app *cluster.App, v *cluster.Volume) (bool, error) {
+	if m.Store.State().ArchiveOf(app.Name, v.Name) != nil { // any other backups are of an earlier volume with this name
+		if err := m.findBackup(ctx, app, v); cluster.KindOf(err) != cluster.KindNotFound {
+			return false, explainMissing(ctx, app, v, err)
+		}
+	}
+	return true, m.Authorize(command.KeepArchive{By: m.By(ctx), App: app.Name, Volume: v.Name})
+}
+
+// backUpSources backs up the volumes that the clone still has to copy, and that have no backup.
+func (c *clone) backUpSources(ctx context.Context, r *control.Report) error {
+	for _, s := range c.project.Services {
+		app := c.members[s.Name]
+		for _, v := range c.dataOf(app, &s) {
+			if hasVolume(c.st, &s, v.Name) {
+				continue
+			}
+			needed, err := c.needsBackup(ctx, app, v)
+			if err == nil && needed {
+				err = c.backUp(ctx, r, app, v)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (m *Manager) backUp(ctx context.Context, r *control.Report, app *cluster.App, v *cluster.Volume) error {
+	r.Step("Backing up volume %s of %s", v.Name, app.Name)
+	_, err := m.services.Backups.BackUp(ctx, app.Name, v.Name, api.BackUp{Action: api.BackUpNow}, nil)
+	if err == nil {
+		return nil
+	}
+	if needed, unknown := m.needsBackup(ctx, app, v); needed || unknown != nil {
+		return err
+	}
+	r.Warn(control.ErrorLine(err)) // the backup exists, although not in every location
+	return nil
 }
 
 // missingBackup decides what happens to a volume without a backup: it returns an error, or nil to start it empty.
@@ -58,8 +110,8 @@ func (m *Manager) copyData(ctx context.Context, r *control.Report, from cluster.
 		for _, v := range volumesWithData(st, members[s.Name], &s, p) {
 			exists, err := m.awaitCopy(ctx, &s, v.Name)
 			if err == nil && !exists {
-				if err = m.checkBackup(ctx, members[s.Name], v); err != nil {
-					err = missing(err)
+				if err = m.findBackup(ctx, members[s.Name], v); err != nil {
+					err = missing(explainMissing(ctx, members[s.Name], v, err))
 				} else {
 					err = m.restore(ctx, r.Prefixed(s.Name), p, &s, v)
 				}
