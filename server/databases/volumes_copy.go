@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"paas/api"
@@ -44,7 +45,7 @@ func (a *Backups) planCopy(
 	if err := a.Authorize(begin); err != nil {
 		return begin, nil, err
 	}
-	source, err := copyable(st, app, name, in.Action)
+	source, err := copyable(st, app, name, in)
 	if err != nil {
 		return begin, nil, err
 	}
@@ -94,30 +95,64 @@ func (a *Backups) CopyInRequest(ctx context.Context, r *control.Report, c comman
 }
 
 // copyable returns the source volume, or nil when a deleted volume is restored.
-func copyable(st *cluster.State, name cluster.AppName, volume cluster.VolumeName, action string) (*cluster.Volume, error) {
+func copyable(st *cluster.State, name cluster.AppName, volume cluster.VolumeName, in api.CopyVolume) (*cluster.Volume, error) {
 	app, err := st.App(name)
 	if err != nil {
 		return nil, err
 	}
-	if app.Service != nil && (action != api.CopyMove || app.Pair != nil) {
+	if app.Service != nil && (in.Action != api.CopyMove || app.Pair != nil) {
 		return nil, cluster.Conflict("service", "nothing was copied").Because("%s is a database", name).
 			WithHint(fmt.Sprintf("copy it: paas databases restore %s NEW\n"+
 				"or fail over to its standby: paas databases fail-over %[1]s", name))
 	}
 	v, err := st.Volume(name, volume)
 	switch {
-	case action == api.CopyRestore:
+	case in.Action == api.CopyRestore:
 		return v, volume.Validate()
 	case err != nil:
 		return nil, err
 	case !v.Written:
 		return nil, fmt.Errorf("volume %s has no data yet", volume)
-	case action == api.CopyMove && len(st.ColocatedWith(v)) > 1:
+	case in.Action == api.CopyMove && len(st.ColocatedWith(v)) > 1:
 		return nil, cluster.Conflict("volume_used", "volume %s was not moved", volume).
 			Because("its process types have other volumes, which must be on the same node").
-			WithHint("detach them, move each one, and attach them again")
+			WithHint(moveTogetherHint(st, st.ColocatedWith(v), in.Node))
 	}
 	return v, nil
+}
+
+// moveTogetherHint lists the commands that move volumes which must share a node. Their users stop first, because a replica
+// that runs while a volume is detached writes into its container, and those writes are lost.
+func moveTogetherHint(st *cluster.State, volumes []*cluster.Volume, node string) string {
+	if _, err := control.NodeNamed(st, node); err != nil || node == "" {
+		node = "NODE"
+	}
+	var stop, detach, move, attach, apply, start []string
+	add := func(step *[]string, pattern string, args ...any) {
+		if line := fmt.Sprintf(pattern, args...); !slices.Contains(*step, line) {
+			*step = append(*step, line)
+		}
+	}
+	for _, v := range volumes {
+		add(&detach, "paas volumes detach %s -a %s", v.Name, v.App)
+		if v.Written {
+			add(&move, "paas volumes move %s --node %s -a %s", v.Name, node, v.App)
+		}
+		for _, a := range v.Attachments() {
+			user := st.LookupApp(v.AppOf(a))
+			if user != nil && !user.Stops(a.Process) {
+				add(&stop, "paas ps stop %s -a %s", a.Process, user.Name)
+				add(&start, "paas ps start %s -a %s", a.Process, user.Name)
+			}
+			if a.Guest == "" {
+				add(&attach, "paas volumes attach %s %s --process %s -a %s", v.Name, a.Path, a.Process, v.App)
+			} else if user != nil && user.Project != nil { // only a Compose file attaches a volume to another app
+				add(&apply, "paas apply -p %s", user.Project.Name)
+			}
+		}
+	}
+	return "stop what uses them, so that no write is lost, and move them together:\n" +
+		strings.Join(slices.Concat(stop, detach, move, attach, apply, start), "\n")
 }
 
 // nodeForCopy returns the requested node, else the volume's node if it is up, else the node with the most room.
