@@ -49,10 +49,16 @@ func withLatestArchives(
 	}
 	for _, id := range damaged {
 		if st.Archive(id) == nil {
-			warnings = append(warnings, fmt.Sprintf("directory %s in the bucket has a damaged description, and may have newer data", id))
+			warnings = append(warnings, fmt.Sprintf("directory %s in the bucket has an unreadable description, and may have newer data", id))
 		}
 	}
-	st, elsewhere := lineage.Follow(st, described)
+	followed, elsewhere := lineage.Follow(st, described)
+	for x := range followed.Archives() {
+		if st.Archive(x.ID) == nil && x.EndedAt.IsZero() {
+			warnings = append(warnings, fmt.Sprintf("the data of volume %s of %s was replaced after this backup of the state; if its "+
+				"node has survived, paas uses the data from before that, so restore the latest state instead", x.Volume, x.App))
+		}
+	}
 	for _, d := range elsewhere {
 		text := fmt.Sprintf("the cluster restored at %s has other data for volume %s of %s", format.Second(d.Cluster), d.Volume, d.App)
 		for _, b := range slices.Backward(all) {
@@ -63,7 +69,7 @@ func withLatestArchives(
 		}
 		warnings = append(warnings, text)
 	}
-	return st, warnings, nil
+	return followed, warnings, nil
 }
 
 // checkOriginalStopped refuses to guess between a restored cluster and an original that kept writing data. st is the state
@@ -73,15 +79,15 @@ func checkOriginalStopped(
 ) error {
 	var until time.Time
 	for x := range st.Archives() {
-		if x.Inherited == nil || x.Inherited.Volume == "" {
+		if x.Inherited == nil || x.Inherited.Volume == "" || x.Successor != "" { // the dates before a successor are wrong
 			continue
 		}
 		pieces, err := piecesOf(ctx, repository, x.ID)
 		if err != nil {
 			return unreadableBucket(err)
 		}
-		if len(pieces) > 0 && pieces.End().After(until) {
-			until = pieces.End()
+		if last := pieces.LastUntil(time.Now()); last.After(until) {
+			until = last
 		}
 	}
 	return statebackup.CheckOriginal(all, newest, until)

@@ -68,8 +68,8 @@ func TestAnOlderStateGetsTheDataAfterARestoreInPlace(t *testing.T) {
 	want := h.backUpFiles(h.restoreInPlace(api.CopyVolume{}), "later")
 	h.saveState("second")
 	h.stop()
-	if got, _ := h.recoverFrom(from); got != want {
-		t.Errorf("restored %.10q", got)
+	if got, b := h.recoverFrom(from); got != want || len(b.Warnings) != 1 {
+		t.Errorf("restored %.10q with the warnings %q", got, b.Warnings)
 	}
 }
 

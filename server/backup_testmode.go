@@ -19,8 +19,12 @@ func asRestoreTest(st *cluster.State, now time.Time) *cluster.State {
 		app.Source, app.Reviews, app.Updates = nil, nil, nil
 		if app.Service == nil {
 			app.Stopped = backgroundTypes(st, found)
+			dropInterruptedWork(d, &app, now)
 		}
 		d.PutApp(app)
+	}
+	for t := range st.Tasks() {
+		d.RemoveTask(t.ID)
 	}
 	for found := range st.Projects() {
 		p := *found
@@ -37,6 +41,26 @@ func asRestoreTest(st *cluster.State, now time.Time) *cluster.State {
 	d.Event(now, cluster.Event{Actor: "paas", Action: "restore.test", Text: "this cluster is a restore test: its jobs and workers are " +
 		"stopped, and it has no Git sources, image updates, drains, notification channels or DNS account"})
 	return d.State()
+}
+
+// dropInterruptedWork keeps the operations that were in progress from starting a process or a release command of app.
+func dropInterruptedWork(d *cluster.Draft, app *cluster.App, now time.Time) {
+	st := d.State()
+	if app.DataRollback.Active() {
+		app.DataRollback = new(*app.DataRollback)
+		app.DataRollback.Resumes = nil
+	}
+	for found := range st.VolumesOf(app.Name) {
+		if v := *found; v.Resuming() {
+			v.ClearResumes()
+			d.PutVolume(v)
+		}
+	}
+	if found := st.ActiveDeployment(app.Name); found != nil && found.State == cluster.DeploymentReleasing && found.CommandAt.IsZero() {
+		x := *found
+		x.CommandAt = now // no leader runs a command that has begun
+		d.PutDeployment(x)
+	}
 }
 
 // backgroundTypes returns the app's process types that are stopped, jobs, or without a port, sorted.

@@ -116,7 +116,7 @@ func fillFromBucket(ctx context.Context, dir string, from *service.Restore) (*se
 	if err != nil {
 		return nil, err
 	}
-	return b, atomicfile.Write(filepath.Join(dir, restoredMark), []byte(from.URL), 0o600)
+	return b, atomicfile.Write(filepath.Join(dir, restoredMark), []byte(from.Mark()), 0o600)
 }
 
 func printRestored(o *display.Output, dir string, b *server.BucketBackup, from *service.Restore) {
@@ -155,7 +155,7 @@ func restoreAndLock(ctx context.Context, in *command.Invocation, dir string) (*c
 		return nil, err
 	}
 	was, _ := os.ReadFile(filepath.Join(dir, restoredMark)) // most directories have none
-	if url := in.String("restore"); url != "" && string(was) == url {
+	if url := in.String("restore"); url != "" && string(was) == (service.Restore{URL: url, Test: in.Bool("test")}).Mark() {
 		in.Out.Notef("%s is already restored; --restore is no longer needed.\n", dir)
 	} else if url != "" {
 		if err := restoreBucket(ctx, in, dir, url); err != nil {

@@ -27,6 +27,14 @@ type Restore struct {
 	Test bool `json:"-"`
 }
 
+// Mark returns the content of RestoredFile. A test and a real restore do not count as repetitions of each other.
+func (r Restore) Mark() string {
+	if r.Test {
+		return r.URL + " --test"
+	}
+	return r.URL
+}
+
 // restoreJSON is the form in which a Restore reaches a host. A test has its URL in another field, so that a version which does
 // not know tests refuses it, and does not start a second production cluster.
 type restoreJSON struct {
@@ -63,7 +71,7 @@ func (in *installation) checkRestore() error {
 	if err != nil {
 		return err
 	}
-	if was != from.URL {
+	if was != from.Mark() {
 		return cluster.Conflict("joined", "this host is already a paas %s", in.node.Role).
 			Because("--restore needs an empty data directory").
 			WithHint("use a new host, or stop paas and move " + in.old.dataDir() + " aside")

@@ -70,7 +70,7 @@ func (b *Bucket) descriptionKey(id cluster.ArchiveID) string {
 	return path.Join(b.folder, string(id), descriptionName)
 }
 
-// Descriptions returns the descriptions that key opens, and the archives whose description is damaged. The archives of
+// Descriptions returns the descriptions that key opens, and the archives whose description cannot be read. The archives of
 // released versions have none.
 func (b *Bucket) Descriptions(ctx context.Context, key cluster.Redacted) (all []Description, damaged []cluster.ArchiveID, err error) {
 	identity, err := age.ParseX25519Identity(key.Reveal())
@@ -87,9 +87,13 @@ func (b *Bucket) Descriptions(ctx context.Context, key cluster.Redacted) (all []
 			continue
 		}
 		file, err := b.readDescription(ctx, id)
-		if minio.ToErrorResponse(err).StatusCode == http.StatusNotFound {
+		switch status := minio.ToErrorResponse(err).StatusCode; {
+		case status == http.StatusNotFound:
 			continue
-		} else if err != nil {
+		case status == http.StatusForbidden: // such as the directory of a lost cluster in cold storage
+			damaged = append(damaged, id)
+			continue
+		case err != nil:
 			return nil, nil, fmt.Errorf("read the description of archive %s: %w", id, outgoing.Explain(err))
 		}
 		var text bytes.Buffer
