@@ -30,6 +30,7 @@ func (s *Server) composeDelivery(
 	ssh := gitssh.New(s.Plane, gitssh.Config{Listener: s.sshListener, Peers: s.peers, Ticket: s.auth.GitTicket,
 		RepositoryURL: s.lfsRepositoryURL,
 		API:           http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.front.handler.ServeHTTP(w, r) })})
+	deployer.Deployer.FindBlockersWith(s.data.Blockers)
 	github := githubapp.New(s.Plane)
 	var remotes *sources.Manager
 	parts, commits := s.composeProjects(deployer.Deployer, func(ctx context.Context, name cluster.ProjectName, commit string) (pipeline.Source, error) {

@@ -47,6 +47,11 @@ const (
 	// whenever the locks that block writes change. A LOCK is "ID,TRANSACTION,t" if it blocks reads too, and else ends
 	// with f. The last line has no locks.
 	WatchLocks Script = "watch_locks"
+	// Blockers prints "SESSION certain SECONDS STATE" for the oldest sessions that keep a statement waiting for a lock.
+	// SECONDS is the age of the transaction. A server that does not name the owners of locks prints "possible" instead.
+	Blockers Script = "blockers"
+	// EndAbandoned ends the statements whose client has closed its connection. A server that does so itself needs none.
+	EndAbandoned Script = "end_abandoned"
 
 	Follow Script = "follow" // lets a standby follow the primary
 	Flush  Script = "flush"  // flushes memory to disk, so that the next stop is short

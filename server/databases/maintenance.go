@@ -58,6 +58,7 @@ func (s *Manager) Run(ctx context.Context) error {
 					return s.settleUpgrade(ctx, name)
 				})
 			})
+			jobs.Go(func() { s.endAbandoned(ctx, name) })
 			s.checkWrites(ctx, name, &jobs)
 			s.Repeat(ctx, measureEvery, name, "failed to collect a database's metrics", func(ctx context.Context) error { return s.measure(ctx, name) })
 		})

@@ -41,6 +41,8 @@ type releaser struct {
 	oneOffs *fleet.OneOffs
 	node    func(cluster.NodeID) (mesh.NodeCalls, error)
 	mark    MarkFunc // may be nil
+
+	blockers BlockersFunc // may be nil
 }
 
 // MarkFunc returns the present points of an app's databases.
@@ -183,7 +185,9 @@ func (r *releaser) attempt(ctx context.Context, x *cluster.Deployment) *cluster.
 	}
 	in.Assignment.ID = cluster.AllocationID("release-" + string(x.ID))
 	defer end()
+	stop := r.blockers.report(ctx, x.App, log)
 	code, err := calls.Run(ctx, *in, &control.OutputTerminal{Out: log})
+	stop()
 	f := fail(codeReleaseFailed, "the release command exited with code %d", code)
 	f.Node, f.ExitCode = node, code
 	switch {
