@@ -151,8 +151,19 @@ func (m *model) refer(app cluster.AppName, n int) error {
 	return m.changeConfig(app, in)
 }
 
+// rotate requires that the output names exactly the apps that get a release.
 func (m *model) rotate(db cluster.AppName, _ int) error {
-	return errorOf(m.client().RotatePassword(m.ctx(), db, nil))
+	before, output := m.state(), &news{}
+	if _, err := m.client().RotatePassword(m.ctx(), db, output.add); err != nil {
+		return err
+	}
+	for _, app := range before.LinkedTo(db) {
+		released := m.state().LookupApp(app).Latest > before.LookupApp(app).Latest
+		if strings.Contains(output.String(), "Updating "+string(app)+" ") != released {
+			return fmt.Errorf("%s has a new release: %t, but the output is:\n%s", app, released, output)
+		}
+	}
+	return nil
 }
 
 func (m *model) restoreAndLink(app cluster.AppName, _ int) error {

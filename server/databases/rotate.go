@@ -55,7 +55,6 @@ func (s *Manager) retireLogin(ctx context.Context, r *control.Report, name clust
 		return err
 	}
 	for _, from := range s.Store.State().LinkedTo(name) {
-		r.Step("Updating %s with the new password", from)
 		if err := s.replaceLogin(ctx, r, from, name); err != nil {
 			return err
 		}
@@ -116,6 +115,7 @@ func (s *Manager) replaceLogin(ctx context.Context, r *control.Report, name, dat
 	if err != nil || res.Deployment == "" {
 		return err
 	}
+	r.Step("Updating %s with the new password", name)
 	return s.Watch(ctx, r, name, res.Deployment)
 }
 
