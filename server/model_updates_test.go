@@ -100,7 +100,18 @@ const (
 	patchWithoutBackup
 	patchWithOtherVolume
 	patchKinds
+	// patchOverUnsavedFiles is any patch for an app with hasUnsavedFiles. It must be skipped.
+	patchOverUnsavedFiles
 )
+
+// hasUnsavedFiles reports whether a Compose service has lost the volume at its image's VOLUME. A new replica would lack the
+// files that it has written there since.
+func (m *model) hasUnsavedFiles(app cluster.AppName) (declared bool) {
+	r := m.current(app)
+	image, _, _ := strings.Cut(r.Prebuilt, "@")
+	m.programs.with(func() { declared = m.programs.volumes[image] != nil })
+	return declared && r.Declaration != nil && errorOf(m.mounted(app)) != nil
+}
 
 // followPatches gives an app a third-party image with the policy patch.
 func (m *model) followPatches(app cluster.AppName) (err error) {
@@ -153,6 +164,9 @@ func (m *model) update(app cluster.AppName, kind, n int) error {
 	if v, err := m.mounted(app); err == nil {
 		m.programs.with(func() { m.programs.volumes[image] = []string{v.Path} })
 	}
+	if m.hasUnsavedFiles(app) {
+		kind = patchOverUnsavedFiles
+	}
 	switch m.ask(app, "updates"); kind {
 	case goodPatch:
 		m.ask(app, "image")
@@ -170,7 +184,8 @@ func (m *model) update(app cluster.AppName, kind, n int) error {
 		return err
 	}
 	after := m.imageStatus(app)
-	phase := pick([]cluster.UpdatePhase{cluster.UpdateSucceeded, cluster.UpdateFailed, cluster.UpdateSkipped}, kind)
+	phase := cmp.Or(map[int]cluster.UpdatePhase{goodPatch: cluster.UpdateSucceeded, crashingPatch: cluster.UpdateFailed}[kind],
+		cluster.UpdateSkipped)
 	if m.commandWasInterrupted(app) && steps > 0 && kind == goodPatch { // no leader runs it a second time
 		kind, phase = crashingPatch, cluster.UpdateFailed
 	}
