@@ -67,6 +67,8 @@ func appScenarios() map[string]string {
 			apply; roll back`,
 		"an update does not leave the volume of a single app behind": `
 			open a window @blog 3; open a window`,
+		"an update does not delete the files of a service without its volume": `
+			open a window @shop/web; detach the volume; open a window`,
 		"a role ends with its app": `
 			restore a volume and attach it; blog's developer: attach an old volume; staging's owner: deploy!;
 			look around; destroy and recreate; blog's developer: deploy!; grant roles;
@@ -86,6 +88,10 @@ func dataScenarios() map[string]string {
 			clone @ 1; rotate @site-qa/web`,
 		"a rollback does not undo an unlink in a project": `
 			apply @shop/web 1; unlink; roll back; apply`,
+		"no variable returns to a database that only a leftover variable uses": `
+			apply @shop/web login-parts; refer to the database; apply and confirm @ no-database; link; roll back @ 1`,
+		"a variable that a rollback keeps still comes from the file": `
+			apply and confirm @site/web no-database; roll back and confirm; agent: roll back; roll back only the code @ 1`,
 		"an apply does not undo a restore": `
 			restore a volume and attach it @shop/web; apply!; apply and confirm @ other-volume; roll back!;
 			roll back and confirm; destroy a volume`,

@@ -100,7 +100,7 @@ func (r *Resolver) reasonToKeep(key string, now, then Value) string {
 // keepTogether adds reasons so that a login in separate variables does not return in part, and so that no variable
 // returns to a database that the kept ones have left.
 func (r *Resolver) keepTogether(reasons map[string]string, now, then Values) {
-	stays, left := map[cluster.Hostname]string{}, map[cluster.Hostname]string{}
+	stays, left, replaced := map[cluster.Hostname]string{}, map[cluster.Hostname]string{}, map[cluster.Hostname]string{}
 	for _, k := range r.listKept(reasons) {
 		for _, host := range now[k.Name].hosts() {
 			if now[k.Name].isSeparate(host) {
@@ -110,6 +110,8 @@ func (r *Resolver) keepTogether(reasons map[string]string, now, then Values) {
 		for _, host := range then[k.Name].hosts() {
 			if then[k.Name].isSeparate(host) || !now.Uses(host) {
 				left[host] = k.Name
+			} else if r.lostVariable(host, k.Name) {
+				replaced[host] = k.Name
 			}
 		}
 	}
@@ -119,12 +121,22 @@ func (r *Resolver) keepTogether(reasons map[string]string, now, then Values) {
 			with = cmp.Or(with, stays[host])
 		}
 		for _, host := range then[key].hosts() {
-			with = cmp.Or(with, left[host])
+			if with = cmp.Or(with, left[host]); !now[key].Uses(host) {
+				with = cmp.Or(with, replaced[host])
+			}
 		}
 		if reason == "" && with != "" {
 			reasons[key] = "it belongs to the same database as " + with
 		}
 	}
+}
+
+// lostVariable reports whether the link at host has no variable, and key belongs to another link. The app has then left that
+// database, even if a variable that has outlived the link still refers to it.
+func (r *Resolver) lostVariable(host cluster.Hostname, key string) bool {
+	l, linked := r.linkOf(key)
+	t := r.targetAt(host)
+	return linked && l.Host != host && (t == nil || t.link.Variable == "")
 }
 
 // generated reports whether a build gave the variable a random default. If a rollback removed it, the next deployment

@@ -105,6 +105,9 @@ func (c Rollback) Next(s *cluster.State) (*cluster.Release, error) {
 			next.Config[key] = value
 		}
 	}
+	if level >= cluster.LevelOrigins {
+		next.Declaration = c.withKeptOrigins(s, app, next.Declaration)
+	}
 	// Before the first success, changes of the config make no release, and a failure does not revert them.
 	if app.Current == 0 && level >= cluster.LevelDelivery {
 		next.Config = app.Config
@@ -126,6 +129,26 @@ func (c Rollback) Next(s *cluster.State) (*cluster.Release, error) {
 		return nil, err
 	}
 	return &next, nil
+}
+
+// withKeptOrigins returns the target's declaration, in which each kept variable has the origin that it has now: the Compose
+// file or a command. The keys of the last apply are known without it.
+func (c Rollback) withKeptOrigins(s *cluster.State, app *cluster.App, target *cluster.Declaration) *cluster.Declaration {
+	if target == nil || app.Project == nil {
+		return target
+	}
+	next, fromFile := *target, s.FileKeys(app)
+	for _, key := range c.Keep {
+		if _, set := app.Config[key]; !set || slices.Contains(app.Project.Owned.Keys, key) {
+			continue
+		}
+		keys := slices.DeleteFunc(slices.Clone(next.Keys), func(k string) bool { return k == key })
+		if slices.Contains(fromFile, key) {
+			keys = append(keys, key)
+		}
+		next.Keys = slices.Sorted(slices.Values(keys))
+	}
+	return &next
 }
 
 // keepReadOnly keeps the volumes read-only that were added to a Compose service after the release next, because a
