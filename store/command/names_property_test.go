@@ -136,6 +136,10 @@ func TestNothingRefersToTheOldName(t *testing.T) {
 		if app, err := r.state.App("blog"); err != nil || !app.CreatedAt.Equal(by(1).At) {
 			return
 		}
+		own := r.state.Snapshot() // an adopted volume of an earlier app keeps the name
+		own.Volumes = slices.DeleteFunc(slices.Clone(own.Volumes), func(v cluster.Volume) bool { return r.state.IsLeftover(&v) })
+		own.Archives = slices.DeleteFunc(slices.Clone(own.Archives), func(x cluster.Archive) bool { return r.state.IsLeftoverArchive(&x) })
+		r.state = own.State()
 		var kept, keptUntilTaken map[string]string
 		if rapid.Bool().Draw(rt, "rename") {
 			if _, err := r.try(RenameApp{By: g.by(), Name: "blog", To: "journal"}); err != nil {
