@@ -58,6 +58,9 @@ func (r *Report) Warn(text string) {
 	r.Send(api.Progress{Kind: api.ProgressWarning, Text: PlainLine(text)})
 }
 
+// Meter returns a Meter that reports the progress of the current step. A total of 0 means that it is unknown.
+func (r *Report) Meter(totalBytes int64) *api.Meter { return api.NewMeter(totalBytes, r.Send) }
+
 // Phase adds to the time that a phase took.
 func (r *Report) Phase(name string, took time.Duration) {
 	r.mu.Lock()

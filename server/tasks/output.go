@@ -46,6 +46,9 @@ func (o *output) add(p api.Progress) {
 	if p.Kind == api.ProgressLine && len(p.Text) > maxLine {
 		p.Text = strings.ToValidUTF8(p.Text[:maxLine], "") + "…"
 	}
+	if n := len(o.reports); n > 0 && p.Kind == api.ProgressWaiting && o.reports[n-1].Kind == p.Kind {
+		o.reports = o.reports[:n-1] // it holds only until the next one
+	}
 	if len(o.reports) == maxOutput {
 		i := max(0, slices.IndexFunc(o.reports, func(p api.Progress) bool { return p.Kind == api.ProgressLine }))
 		o.reports = slices.Delete(o.reports, i, i+1)
