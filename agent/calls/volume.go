@@ -32,7 +32,12 @@ func (c *Handler) Volume(ctx context.Context, in mesh.VolumeRequest, t mesh.Term
 	default:
 		out := bufio.NewWriterSize(&frameWriter{ctx, t, mesh.FrameStdout}, maxFrame)
 		frozen := func(rest func() error) error { return c.whileFrozen(ctx, in.Volume.Volume, rest) }
-		if err = snapshot.Write(out, dir, frozen); err == nil {
+		if in.Increment {
+			err = snapshot.WriteIncrement(out, mesh.Input(ctx, t), dir, frozen)
+		} else {
+			err = snapshot.Write(out, dir, frozen)
+		}
+		if err == nil {
 			err = out.Flush()
 		}
 	}

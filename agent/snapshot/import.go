@@ -37,6 +37,7 @@ type importer struct {
 	mesh.ImportResult
 	root    *os.Root
 	folders *folderTimes
+	files   *extractor
 	parent  string // of the previous entry, which cannot have replaced it
 	owned   bool   // whether the root has got an owner
 	// roomBytes is the rest of the budget for all entries. A small archive can expand to any size.
@@ -66,8 +67,9 @@ func Import(dir string, from io.Reader, like fs.FileInfo) (mesh.ImportResult, er
 	if err := syscall.Statfs(dir, &disk); err != nil {
 		return mesh.ImportResult{}, fmt.Errorf("measure the free space: %w", err)
 	}
-	m := &importer{root: root, folders: newFolderTimes(root), parent: ".", owned: like != nil,
+	m := &importer{root: root, folders: newFolderTimes(root), files: newExtractor(root), parent: ".", owned: like != nil,
 		roomBytes: int64(disk.Bavail)*disk.Bsize - reserveBytes}
+	defer m.files.leave()
 	if like != nil {
 		stat := like.Sys().(*syscall.Stat_t)
 		if err := errors.Join(root.Lchown(".", int(stat.Uid), int(stat.Gid)), root.Chmod(".", like.Mode())); err != nil {
@@ -81,7 +83,7 @@ func Import(dir string, from io.Reader, like fs.FileInfo) (mesh.ImportResult, er
 		return mesh.ImportResult{}, describe(err)
 	}
 	m.folders.restore()
-	return m.ImportResult, describe(syncAll(root))
+	return m.ImportResult, describe(syncAll(dir))
 }
 
 // decompress returns a reader of the plain tar.
@@ -200,7 +202,7 @@ func (m *importer) add(h *tar.Header, content io.Reader) error {
 	}
 	m.folders.note(h)
 	m.count(h)
-	return extract(m.root, h, content)
+	return m.files.extract(h, content)
 }
 
 func (m *importer) count(h *tar.Header) {

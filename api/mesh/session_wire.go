@@ -25,7 +25,7 @@ const (
 	maxMessage     = 16 << 20
 	maxAssignments = 256 << 20
 	// firstReadBytes is the most that is allocated for a message before its body arrives.
-	firstReadBytes = 16 << 10
+	firstReadBytes = maxFrameData + 1<<10
 	// sessionOpening is how long Hello and Welcome may take.
 	sessionOpening = 10 * time.Second
 	// sessionCloseWait is how long a stream may stay half closed.

@@ -19,6 +19,8 @@ type VolumeRequest struct {
 	App cluster.AppName
 	// Volume is created and filled if it is Fresh, and read otherwise.
 	Volume cluster.Mount
+	// Increment reads the volume in the protocol of package increment, from cluster.LevelIncrementalBackups on.
+	Increment bool `cbor:",omitempty"`
 	// Files replaces that with an operation for a user.
 	Files *FilesRequest `cbor:",omitempty"`
 }
