@@ -34,6 +34,10 @@ type ArchiveInfo struct {
 	Copies []BackupCopy `json:"copies"`
 	// Full lists the times of the full backups that can be restored, scheduled and manual, the oldest first.
 	Full []time.Time `json:"full,omitempty"`
+	// Damaged lists the full backups of which a part has no intact copy.
+	Damaged []time.Time `json:"damaged,omitempty"`
+	// Progress describes the backup or the restore that is running, if any.
+	Progress string `json:"progress,omitempty"`
 	// OneHost is set if the only copy is on the same host as the data.
 	OneHost bool `json:"one_host,omitempty"`
 	// Failure is the error of the last backup, if any.
@@ -54,6 +58,8 @@ type BackupCopy struct {
 	Place   string `json:"place"`
 	Bytes   int64  `json:"bytes"`
 	Failure string `json:"failure,omitempty"`
+	// Partial is set for a server that caches only a part of the bucket's copy.
+	Partial bool `json:"partial,omitempty"`
 }
 
 // The actions of BackUp and CopyVolume.

@@ -26,6 +26,10 @@ func (id ArchiveID) Validate() error {
 // have checksums.
 const LevelBackupDefaults = 5
 
+// LevelIncrementalBackups is the feature level from which full backups are stored as chunks, servers only cache what the
+// bucket has, and nodes can send only the changed files of a volume.
+const LevelIncrementalBackups = 6
+
 // BackupsKept is the retention period of backups. It also applies after their volume or app is destroyed.
 const BackupsKept = 7 * 24 * time.Hour
 
@@ -99,6 +103,15 @@ type BackupSettings struct {
 	RestoredAt time.Time `json:"restored_at,omitzero"`
 	// Test is set if that restore was a test, whose cluster only reads the bucket. Only a restore writes it.
 	Test bool `json:"-" cbor:"test,omitempty"`
+	// Former lists the earlier buckets from which backups still have to be copied.
+	Former []FormerBucket `json:"-" cbor:"former,omitempty"`
+}
+
+// FormerBucket is a bucket that was replaced or removed. It may have the only copy of a backup, so paas still reads it.
+type FormerBucket struct {
+	Bucket Bucket    `json:"bucket"`
+	Secret Secret    `json:"secret"`
+	Since  time.Time `json:"since"`
 }
 
 // Bucket is a location in S3-compatible storage.

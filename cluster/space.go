@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"math/bits"
 	"slices"
@@ -116,3 +117,14 @@ func (s Space) Describe() format.Value {
 }
 
 func gigabytes(n int64) float64 { return float64(n) / (1 << 30) }
+
+// MissingForRestore returns the space that a node lacks for sizeBytes of data. It assumes the roomiest file system, because
+// a refusal must be certain, and a restore that fills the disk is discarded.
+func MissingForRestore(spaces []Space, sizeBytes int64) int64 {
+	if len(spaces) == 0 {
+		return 0
+	}
+	roomiest := slices.MaxFunc(spaces, func(a, b Space) int { return cmp.Compare(a.FreeBytes, b.FreeBytes) })
+	const logBytes = 256 << 20
+	return max(0, sizeBytes+sizeBytes/4+logBytes-roomiest.FreeBytes)
+}

@@ -83,7 +83,7 @@ func asRestored(st *cluster.State, now time.Time) *cluster.State {
 // withBucket gives a state the bucket that it was read from. That may have a new address or access key.
 func withBucket(st *cluster.State, bucket *cluster.Bucket, secret cluster.Secret) *cluster.State {
 	d, settings := st.Draft(st.Index()), *st.BackupSettings()
-	settings.Bucket, settings.BucketSecret = bucket, secret
+	settings.Bucket, settings.BucketSecret, settings.Former = bucket, secret, nil
 	d.PutBackupSettings(&settings)
 	return d.State()
 }

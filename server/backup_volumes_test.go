@@ -49,7 +49,7 @@ func TestBackupsDatedInTheFutureGetANewSeries(t *testing.T) {
 			t.Fatal(err)
 		}
 		h.stop()
-		files, _ := filepath.Glob(h.dir + "/backups/*/*")
+		files, _ := filepath.Glob(h.dir + "/backups/*/*_full_*")
 		_, rest, _ := strings.Cut(filepath.Base(files[0]), "_")
 		future := strconv.FormatInt(time.Now().AddDate(0, 0, 5).UnixMilli(), 10)
 		if err := os.Rename(files[0], filepath.Join(filepath.Dir(files[0]), future+"_"+rest)); err != nil {

@@ -99,7 +99,11 @@ func (d *stubDisk) copy(ctx context.Context, in mesh.VolumeRequest, t mesh.Termi
 	}
 	if !in.Volume.Fresh {
 		var err error
-		for part := range slices.Chunk([]byte(cmp.Or(d.read(id), "nothing")), 32<<10) {
+		content := []byte(cmp.Or(d.read(id), "nothing"))
+		if in.Increment {
+			content, err = asIncrement(mesh.Input(ctx, t), content)
+		}
+		for part := range slices.Chunk(content, 32<<10) {
 			err = cmp.Or(err, t.Send(ctx, mesh.Frame{Kind: mesh.FrameStdout, Data: part}))
 		}
 		if d.with(func() { unreadable = d.breaks }); unreadable {

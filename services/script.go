@@ -26,7 +26,7 @@ const (
 	Queries Script = "queries" // prints the slowest queries, for display
 
 	// Backup prints a full backup. In a recipe with Log, its result is the earliest time to which it can be restored,
-	// in Unix milliseconds.
+	// in Unix milliseconds. If $1 is "parts", it may split a large file into parts, which older versions cannot restore.
 	Backup Script = "backup"
 	// Log prints the log since the cursor $1; its result is "TIME CURSOR". Without changes it has no result,
 	// unless $2 is "now". It ends with LogLost if the log since the cursor is gone. A TIME before $4 counts as $4.

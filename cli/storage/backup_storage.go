@@ -42,6 +42,9 @@ func showBackupStorage(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(storage, func(o *display.Output) {
+		for _, warning := range storage.Warnings {
+			o.Warnf("%s", format.OneLine(warning))
+		}
 		if storage.Bucket == nil {
 			o.Notef("No bucket is configured; database and volume backups are stored only on the servers.\n")
 			o.Next("paas backup storage set https://HOST/BUCKET --key-id ID")
@@ -51,9 +54,6 @@ func showBackupStorage(ctx context.Context, in *command.Invocation) error {
 			{"State", newestStateBackup(storage.State)}})
 		if storage.State != nil && storage.State.Failure != "" {
 			o.Warnf("the last backup of the cluster state failed: %s", storage.State.Failure)
-		}
-		for _, warning := range storage.Warnings {
-			o.Warnf("%s", format.OneLine(warning))
 		}
 		o.Notef("Databases and attached volumes are backed up automatically. List the exceptions: paas doctor\n")
 		o.Notef("A restore from the bucket needs this cluster's passphrase. Keep it outside the cluster: paas backup storage key\n")

@@ -47,8 +47,8 @@ func volumeDataVerbs() []*command.Verb {
 			Run: func(ctx context.Context, in *command.Invocation) error {
 				return backUp(ctx, in, cluster.VolumeName(in.Arg(0)))
 			},
-			About: "The backup is a crash-consistent snapshot. The replica is paused while files that changed during the\n" +
-				"backup are read again.",
+			About: "The backup is a crash-consistent snapshot, which reads and stores only what has changed since the\n" +
+				"last one. The replica is paused while files that changed during the backup are read again.",
 			Examples: []string{"paas volumes backup data", "paas volumes backup data --schedule on"}},
 		{Name: "backups", Summary: "list volume backups, even of a destroyed app", Needs: command.NeedsApp,
 			Run: listBackups, Examples: []string{"paas volumes backups"}},
@@ -135,6 +135,9 @@ func archiveFields(o *display.Output, a api.ArchiveInfo) [][2]string {
 		schedule += "; the last one failed: " + a.Failure
 	}
 	fields := [][2]string{{"Backups", schedule}}
+	if a.Progress != "" {
+		fields = append(fields, [2]string{"Running", a.Progress})
+	}
 	if len(a.Spans) == 0 {
 		fields = append(fields, [2]string{"Restorable", "nothing: the first backup is not complete"})
 	}
@@ -146,8 +149,14 @@ func archiveFields(o *display.Output, a api.ArchiveInfo) [][2]string {
 		}
 		fields = append(fields, [2]string{"Restorable", text})
 	}
+	for _, at := range a.Damaged {
+		fields = append(fields, [2]string{"Damaged", "the backup from " + format.Zoned(at.Local()) + " may not be restorable"})
+	}
 	for _, c := range a.Copies {
 		text := format.Bytes(c.Bytes) + " on " + c.Place
+		if c.Partial {
+			text += o.Value(format.Reworded(" (a partial cache)", ""))
+		}
 		if c.Failure != "" {
 			text += ", which fails: " + c.Failure
 		}

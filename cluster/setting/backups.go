@@ -1,6 +1,7 @@
 package setting
 
 import (
+	"cmp"
 	"errors"
 	"strconv"
 	"time"
@@ -13,6 +14,8 @@ const (
 	// maxBackupDays bounds the leader's index of log pieces, which takes about 10 MB per week and busy database.
 	maxBackupDays = 90
 	timeOfDay     = "15:04"
+	// defaultBackupCache is 10% of the smallest disk that providers offer.
+	defaultBackupCache = "2G"
 )
 
 func parseTimeOfDay(text string) (string, error) {
@@ -40,4 +43,17 @@ func SinceBackupTime(s *cluster.Settings, now time.Time) (time.Duration, bool) {
 	}
 	shifted := now.Add(-time.Duration(at.Hour()*60+at.Minute()) * time.Minute)
 	return shifted.Sub(shifted.Truncate(day)), true
+}
+
+func parseBackupCache(text string) (string, error) {
+	if _, ok := cluster.ParseBytes(text); !ok && text != "0" {
+		return "", errors.New("it must be a size with a unit, or 0")
+	}
+	return text, nil
+}
+
+// BackupCacheBytes returns how much each server keeps of the backups that the bucket has.
+func BackupCacheBytes(s *cluster.Settings) int64 {
+	n, _ := cluster.ParseBytes(cmp.Or(s.Values[BackupCache].Text, defaultBackupCache)) // it was checked when it was set
+	return n
 }

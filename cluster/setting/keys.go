@@ -30,6 +30,7 @@ const (
 	BuildCacheDays  = "build-cache-days"
 	BackupDays      = "backup-days"
 	BackupTime      = "backup-time"
+	BackupCache     = "backup-cache"
 )
 
 // LetsEncrypt is the ACME directory of a cluster that has an email address and no other directory.
@@ -46,6 +47,8 @@ type Key struct {
 	Secret bool
 	// File is set if the CLI takes the name of a file with the value.
 	File bool
+	// Level is the feature level that introduced it, or 0 for cluster.LevelSettings.
+	Level int
 	// parse returns the canonical form of a value that is not empty, or the reason to refuse it.
 	parse func(string) (string, error)
 }
@@ -87,6 +90,8 @@ func Keys() []Key {
 			Example: "30", parse: between(1, maxBackupDays)},
 		{Name: BackupTime, Summary: "Time of day (UTC) of the daily full backups", Default: "24 hours after the last one",
 			Example: "03:30", parse: parseTimeOfDay},
+		{Name: BackupCache, Summary: "Disk space on each server for backups that the bucket also has", Default: defaultBackupCache,
+			Example: "20G", Level: cluster.LevelIncrementalBackups, parse: parseBackupCache},
 	}
 }
 

@@ -79,7 +79,7 @@ func TestFaultRestoreFromS3(t *testing.T) {
 	}
 	h.must(h.home, "services", "backup", "db")
 	bench("-iq", "-s3")
-	// Random bytes make a backup larger than one part of an upload, which has 16 MiB.
+	// Random bytes make a backup larger than one pack.
 	h.sql("db", "create table noise as select sha512(n::text::bytea) from generate_series(1, 400000) n")
 	bench("-c4", "-T11", "-R300")
 	want, moment := rows("db"), nextSecond()
@@ -87,13 +87,13 @@ func TestFaultRestoreFromS3(t *testing.T) {
 	h.sql("db", "alter database app set default_transaction_read_only = on")
 	h.must(h.home, "services", "backup", "db")
 	contains(t, "the rehearsal", h.told("services", "backup", "db", "--verify"), "in 5 tables")
-	if large, _, _ := h.shell(bucket, "find . -name '*_full_*' -size +17M"); large == "" {
-		t.Error("the bucket has no backup of several parts")
+	if large, _, _ := h.shell(bucket, "find . -name '*.pack' -size +6M"); large == "" {
+		t.Error("the bucket has no backup of several packs")
 	}
 	contains(t, "the slowest queries", h.told("services", "queries", "db"), "UPDATE pgbench_accounts")
 	h.measured(`paas_service_size_bytes > 1e6`, "db")
 
-	h.shell(bucket, `truncate -s -1 "$(ls */*_full_* | grep -v ^cluster- | tail -1)"`) // not a backup of the state
+	h.shell(bucket, `truncate -s -1 "$(ls */*.pack | tail -1)"`)
 	h.fails("checksum mismatch", "services", "backup", "db", "--verify")
 	h.prints("failed its restore test", "alerts")
 	h.prints("can be restored", "services", "backup", "db", "--verify", "--json") // the copy was replaced

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"paas/server/archive/chunk"
 )
 
 // TestRestoresNeverCrossAGap draws archives with gaps, and with branches that two leaders wrote.
@@ -84,7 +86,7 @@ func TestADamagedCopyIsReportedAndReplaced(t *testing.T) {
 			return Piece{Kind: Full, Until: until}, failure
 		})
 	}
-	if err := errors.Join(add(1, nil), s.Replicate(t.Context(), Full)); err != nil ||
+	if err := errors.Join(add(1, nil), replicate(t.Context(), s)); err != nil ||
 		add(2, io.ErrUnexpectedEOF) == nil || len(s.Pieces()) != 1 {
 		t.Fatal(err, s.Pieces())
 	}
@@ -92,11 +94,11 @@ func TestADamagedCopyIsReportedAndReplaced(t *testing.T) {
 	if stored, err := os.ReadFile(file); err != nil || bytes.Contains(stored, []byte("secret")) {
 		t.Fatalf("stored %q, %v", stored, err)
 	}
-	if err := errors.Join(os.Truncate(file, 100), s.Verify(t.Context(), s.Pieces())); !errors.Is(err, errDamaged) {
+	if err := errors.Join(os.Truncate(file, 100), s.Verify(t.Context(), s.Pieces())); !errors.Is(err, chunk.ErrDamaged) {
 		t.Errorf("verify: %v", err)
 	}
 	var got strings.Builder
-	if err := errors.Join(s.Replicate(t.Context(), Full), os.RemoveAll(other.Dir),
+	if err := errors.Join(replicate(t.Context(), s), os.RemoveAll(other.Dir),
 		s.Read(t.Context(), s.Pieces(), &got)); err != nil || got.String() != "secret rows" {
 		t.Errorf("read %q, %v", &got, err)
 	}

@@ -2,12 +2,12 @@ package archive
 
 import (
 	"context"
-	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
 	"path"
 	"strings"
@@ -17,6 +17,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"paas/cluster"
+	"paas/server/archive/chunk"
 	"paas/server/outgoing"
 )
 
@@ -41,7 +42,7 @@ func NewBucket(b *cluster.Bucket, secret cluster.Redacted, guard outgoing.Guard)
 		}
 	}
 	web := guard.Transport(&http.Transport{TLSClientConfig: secure, TLSHandshakeTimeout: 10 * time.Second, ResponseHeaderTimeout: time.Minute,
-		IdleConnTimeout: time.Minute, DisableCompression: true}, 5*time.Second)
+		IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 8, DisableCompression: true}, 5*time.Second)
 	client, err := minio.New(server.Host, &minio.Options{Creds: credentials.NewStaticV4(b.KeyID, secret.Reveal(), ""),
 		Secure: server.Scheme == "https", Region: b.Region, Transport: web, MaxRetries: 2})
 	if err != nil {
@@ -86,18 +87,54 @@ func (b *Bucket) Folders(ctx context.Context, prefix string) (names []string, er
 
 func (b *Bucket) Open(ctx context.Context, id cluster.ArchiveID, p Piece) (io.ReadCloser, error) {
 	body, _, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, b.key(id, p), minio.GetObjectOptions{})
-	return body, err
+	return body, readError(err)
 }
 
-// Put uploads a piece, and reads it back to verify it.
+// readError translates the responses that describe the object itself.
+func readError(err error) error {
+	switch e := minio.ToErrorResponse(err); {
+	case e.Code == minio.NoSuchKey:
+		return fs.ErrNotExist
+	case e.StatusCode == http.StatusRequestedRangeNotSatisfiable:
+		return chunk.ErrDamaged
+	}
+	return err
+}
+
+func (b *Bucket) ReadAt(ctx context.Context, id cluster.ArchiveID, p Piece, buf []byte, offset int64) error {
+	var options minio.GetObjectOptions
+	if err := options.SetRange(offset, offset+int64(len(buf))-1); err != nil {
+		return err
+	}
+	body, info, header, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, b.key(id, p), options)
+	if err != nil {
+		return readError(err)
+	}
+	defer body.Close()
+	if header.Get("Content-Range") != "" { // HTTP also lets a server send the whole object
+		offset = 0
+	}
+	return readPart(body, info.Size, buf, offset)
+}
+
+// readPart fills buf from an offset in a response. Its length, which is -1 if unknown, tells a truncated file from a lost
+// connection.
+func readPart(body io.Reader, length int64, buf []byte, offset int64) error {
+	if length >= 0 && length < offset+int64(len(buf)) {
+		return chunk.ErrDamaged
+	}
+	if _, err := io.CopyN(io.Discard, body, offset); err != nil {
+		return err
+	}
+	_, err := io.ReadFull(body, buf)
+	return err
+}
+
 func (b *Bucket) Put(ctx context.Context, id cluster.ArchiveID, p Piece, from io.Reader, size int64) error {
-	// Buckets with object lock demand the MD5.
+	// The bucket refuses an upload that does not match its MD5. Those with object lock demand one.
 	if _, err := b.client.PutObject(ctx, b.name, b.key(id, p), from, size,
 		minio.PutObjectOptions{SendContentMd5: true, NumThreads: 1}); err != nil {
 		return fmt.Errorf("write an object: %w", outgoing.Explain(err))
-	}
-	if _, err := check(ctx, b, id, p); err != nil {
-		return fmt.Errorf("read an object back: %w", err)
 	}
 	return nil
 }
@@ -112,10 +149,10 @@ const probeID = "probe"
 // Probe writes, reads, lists and deletes one object. Its error begins with the step that failed.
 func (b *Bucket) Probe(ctx context.Context) error {
 	const id, text = probeID, "paas tries this bucket"
-	sum := sha256.New()
+	sum := newSum(Full)
 	sum.Write([]byte(text))
 	p := Piece{Kind: Full, Until: time.Now().UnixMilli(), Sum: sumOf(sum)}
-	if err := b.Put(ctx, id, p, strings.NewReader(text), int64(len(text))); err != nil {
+	if err := putAndReadBack(ctx, b, id, p, strings.NewReader(text), int64(len(text))); err != nil {
 		return err
 	}
 	sizes, listErr := b.List(ctx, id)

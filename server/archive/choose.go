@@ -64,6 +64,8 @@ func (all Pieces) origins() []int64 {
 type Summary struct {
 	// Full and Log are the newest pieces; zero if there is none.
 	Full, Log Piece
+	// Fulls lists all full backups.
+	Fulls Pieces
 	// Spans lists the times that can be restored, the oldest first.
 	Spans []Span
 	// Broken is true if the newest log piece continues no full backup, so that a new one is needed.
@@ -78,6 +80,7 @@ func (all Pieces) Summary() Summary {
 	s := Summary{Full: all.Newest(Full), Spans: all.spans(origins)}
 	for i, p := range all {
 		if p.Kind != Log {
+			s.Fulls = append(s.Fulls, p)
 			continue
 		}
 		if logs++; logs > 1 && p.After == 0 {

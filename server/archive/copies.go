@@ -4,133 +4,126 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"io"
-	"io/fs"
-	"maps"
 	"slices"
 	"time"
 
-	"paas/cluster"
+	"paas/server/archive/chunk"
 )
-
-// check reads a copy to its end, and returns its size.
-func check(ctx context.Context, place Location, id cluster.ArchiveID, p Piece) (int64, error) {
-	file, err := place.Open(ctx, id, p)
-	if err != nil {
-		return 0, err
-	}
-	defer file.Close()
-	var size counter
-	err = copyChecked(&size, file, p)
-	return int64(size), err
-}
-
-// counter counts the bytes that are written to it.
-type counter int64
-
-func (c *counter) Write(p []byte) (int, error) {
-	*c += counter(len(p))
-	return len(p), nil
-}
-
-// has returns the listed size of a piece; false if it is not at the place.
-func (s *Replicator) has(place string, p Piece) (size int64, ok bool) {
-	s.at(place, func(k *placeState) { size, ok = s.index.has(k.bit, p) })
-	return size, ok
-}
-
-// withTransferTimeout limits a transfer to a minute, and a second for each 100 KB.
-func withTransferTimeout(ctx context.Context, size int64) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(ctx, time.Minute+time.Duration(size/100_000)*time.Second)
-}
-
-// verify checks a copy and returns its size. A damaged or deleted copy is treated as missing, so Replicate replaces it.
-func (s *Replicator) verify(ctx context.Context, name string, place Location, p Piece, size int64) (int64, error) {
-	ctx, cancel := withTransferTimeout(ctx, size)
-	defer cancel()
-	size, err := check(ctx, place, s.config.ID, p)
-	switch {
-	case err == nil:
-		return size, nil
-	case errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist):
-		s.at(name, func(k *placeState) { s.index.remove(k.bit, p) })
-	default:
-		s.at(name, func(k *placeState) { k.listedAt = time.Time{} }) // the next listing shows whether it is gone
-	}
-	return 0, fmt.Errorf("%s cannot be read: %w", p.Name(), err)
-}
-
-// ErrNoIntactCopy is returned for a piece that is damaged or missing in all places.
-var ErrNoIntactCopy = errors.New("no intact copy is left")
-
-// open returns an intact copy, preferably this server's.
-func (s *Replicator) open(ctx context.Context, p Piece) (io.ReadCloser, int64, error) {
-	places := s.places()
-	failure := fmt.Errorf("no backup location has %s", p.Name())
-	for _, name := range append([]string{s.config.Name}, slices.Sorted(maps.Keys(places))...) {
-		size, ok := s.has(name, p)
-		if !ok {
-			continue
-		}
-		if size, failure = s.verify(ctx, name, places[name], p, size); failure == nil {
-			file, err := places[name].Open(ctx, s.config.ID, p)
-			return file, size, err
-		}
-	}
-	for name := range places {
-		if _, ok := s.has(name, p); ok { // that copy could not be checked
-			return nil, 0, failure
-		}
-	}
-	return nil, 0, fmt.Errorf("%w; %w", failure, ErrNoIntactCopy)
-}
-
-// Verify reads every copy of pieces, and reports the first fault of each place.
-func (s *Replicator) Verify(ctx context.Context, pieces Pieces) error {
-	return s.everywhere(func(name string, place Location) (first error) {
-		for _, p := range pieces {
-			if size, ok := s.has(name, p); ok {
-				_, err := s.verify(ctx, name, place, p, size)
-				if first = cmp.Or(first, err); err != nil && !errors.Is(err, errDamaged) {
-					break
-				}
-			}
-		}
-		return first
-	})
-}
 
 // replicateTime is the time after which Replicate starts no more copies, so that a lagging place does not delay the
 // others.
 const replicateTime = 10 * time.Second
 
-// replicatePieces is the most that one Replicate copies to a place.
+// replicatePieces is the most log pieces that one Replicate copies to a place.
 const replicatePieces = 5000
 
-// Replicate copies pieces of a kind to the places that lack them, the newest first.
-func (s *Replicator) Replicate(ctx context.Context, kind Kind) error {
-	return s.everywhere(func(name string, place Location) error {
-		err := s.list(ctx, name, place)
-		var missing Pieces
-		if err == nil {
-			s.at(name, func(k *placeState) { missing = s.index.missing(k.bit, kind, replicatePieces) })
+// Replicate copies full backups or log pieces to the places that lack them, the newest first. more is true if it ran out of time.
+func (s *Replicator) Replicate(ctx context.Context, kind Kind) (more bool, err error) {
+	err = s.everywhere(func(at place) error {
+		err := s.list(ctx, at)
+		if at.role == roleFormer {
+			return nil // Copies reports a failed listing
 		}
-		began := time.Now()
-		for _, p := range missing {
-			if err != nil || time.Since(began) > replicateTime {
-				break
-			}
-			if _, ok := s.has(name, p); !ok {
-				err = s.copyTo(ctx, name, place, p)
-			}
+		var missing []file
+		var unread error
+		if err == nil && kind == Full {
+			missing, unread = s.missingOf(ctx, at, s.Summary().Fulls)
+		} else if err == nil {
+			missing = s.missingLogs(at)
 		}
-		s.at(name, func(k *placeState) { k.failures[kind] = err })
-		return err
+		for began := time.Now(); err == nil && len(missing) > 0 && time.Since(began) <= replicateTime; missing = missing[1:] {
+			err = s.copyTo(ctx, at, missing[0].Piece)
+		}
+		s.at(at, func() { at.failures[kind], more = cmp.Or(err, unread), more || err == nil && len(missing) > 0 })
+		return cmp.Or(err, unread)
 	})
+	return more, err
 }
 
-func (s *Replicator) copyTo(ctx context.Context, name string, place Location, p Piece) error {
+// Distribute copies one full backup to all places, however long that takes. It succeeds only if the backup is complete.
+func (s *Replicator) Distribute(ctx context.Context, p Piece, meter chunk.Meter) error {
+	var total int64
+	for _, at := range s.places() {
+		missing, _ := s.missingOf(ctx, at, Pieces{p}) // the copy below reports it
+		for _, f := range missing {
+			total += f.size
+		}
+	}
+	meter.Expect(total)
+	err := s.everywhere(func(at place) (err error) {
+		if at.role == roleFormer {
+			return nil
+		}
+		var missing []file
+		if err = s.list(ctx, at); err == nil {
+			missing, err = s.missingOf(ctx, at, Pieces{p})
+		}
+		for ; err == nil && len(missing) > 0; missing = missing[1:] {
+			err = s.copyTo(ctx, at, missing[0].Piece)
+			meter.Add(missing[0].size)
+		}
+		s.at(at, func() { at.failures[Full] = err })
+		return err
+	})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, ok := s.index.has(allPlaces, p); err == nil && (!ok || !s.complete(p, allPlaces)) {
+		return errors.New("a part of it was damaged or lost; the next backup stores that again")
+	}
+	return err
+}
+
+func (s *Replicator) missingLogs(at place) (missing []file) {
+	policy := s.policyFor(at)
+	s.at(at, func() {
+		for _, p := range s.index.missing(at.bit, Log, replicatePieces, policy) {
+			missing = append(missing, file{Piece: p})
+		}
+	})
+	return missing
+}
+
+// missingOf returns the files of full backups that a place should get, those of the newest first. A manifest follows its packs,
+// and stays behind if one of them is lost, so a bucket never offers an incomplete backup. An error concerns only one backup.
+func (s *Replicator) missingOf(ctx context.Context, at place, fulls Pieces) (missing []file, failure error) {
+	if at.role == roleFormer {
+		return nil, nil
+	}
+	policy, added := s.policyFor(at), map[Piece]bool{}
+	add := func(p Piece) {
+		if h := s.indexOf(p).find(p); h.places != 0 && h.places&at.bit == 0 && !policy.omits(p, h.places) && !added[p] {
+			missing, added[p] = append(missing, file{p, h.size}), true
+		}
+	}
+	for _, p := range slices.Backward(fulls) {
+		o, err := s.outlineOf(ctx, p)
+		if err != nil {
+			failure = err
+			continue
+		}
+		s.at(at, func() {
+			for _, pack := range o.packs {
+				add(pack)
+			}
+			if _, there := s.index.has(at.bit, p); !there && s.complete(p, allPlaces) {
+				add(p)
+			}
+		})
+	}
+	return missing, failure
+}
+
+// copyTo copies a piece, unless the place has got it meanwhile.
+func (s *Replicator) copyTo(ctx context.Context, at place, p Piece) error {
+	if p.Kind != Log {
+		if err := at.copying.acquire(ctx); err != nil {
+			return err
+		}
+		defer at.copying.release()
+	}
+	if _, ok := s.has(at, p); ok {
+		return nil
+	}
 	file, size, err := s.open(ctx, p)
 	if err != nil {
 		return err
@@ -139,36 +132,19 @@ func (s *Replicator) copyTo(ctx context.Context, name string, place Location, p 
 	ctx, cancel := withTransferTimeout(ctx, size)
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { _ = file.Close() })() // the source may hang, too
-	if err := place.Put(ctx, s.config.ID, p, file, size); err != nil {
+	if err := at.Put(ctx, s.config.ID, p, file, size); err != nil {
 		return err
 	}
-	s.stored(name, p, size)
+	s.stored(at, p, size)
 	return nil
-}
-
-// Remove deletes pieces from all places.
-func (s *Replicator) Remove(ctx context.Context, pieces Pieces) error {
-	return s.everywhere(func(name string, place Location) error {
-		for _, p := range pieces {
-			if _, ok := s.has(name, p); !ok {
-				continue
-			}
-			limited, cancel := withTransferTimeout(ctx, 0)
-			err := place.Remove(limited, s.config.ID, p)
-			cancel()
-			if err != nil {
-				return err
-			}
-			s.at(name, func(k *placeState) { s.index.remove(k.bit, p) })
-		}
-		return nil
-	})
 }
 
 // Copy describes the part of an archive that one place has.
 type Copy struct {
 	Place string
 	Bytes int64
+	// Partial is set if the archive exceeds the place's cache, and Former if the place gets no more pieces.
+	Partial, Former bool
 	// Failure is the error of the last attempt to complete the copy.
 	Failure error
 }
@@ -176,11 +152,35 @@ type Copy struct {
 // Copies describes all places, ordered by name.
 func (s *Replicator) Copies() []Copy {
 	var copies []Copy
-	for _, name := range slices.Sorted(maps.Keys(s.places())) {
-		s.at(name, func(k *placeState) {
-			failure := cmp.Or(k.failures[""], k.failures[Full], k.failures[Log])
-			copies = append(copies, Copy{Place: name, Bytes: s.index.bytes(k.bit), Failure: failure})
-		})
+	for _, at := range s.places() {
+		c := Copy{Place: at.name, Partial: s.policyFor(at).offsite != 0, Former: at.role == roleFormer}
+		s.at(at, func() { c.Bytes, c.Failure = s.bytesAt(at.bit), at.failure() })
+		copies = append(copies, c)
 	}
+	slices.SortFunc(copies, func(a, b Copy) int { return cmp.Compare(a.Place, b.Place) })
 	return copies
+}
+
+func (k *placeState) failure() error {
+	return cmp.Or(k.failures[""], k.failures[Full], k.failures[Log])
+}
+
+// Needs reports whether a Former place has the only copy of a part of a backup. known is false if it cannot be
+// listed, or a backup may still be writing to it.
+func (s *Replicator) Needs(ctx context.Context, name string) (needed, known bool) {
+	running := len(s.packing) > 0 // that backup has no manifest yet, and may need any pack
+	used, err := s.usedPacks(ctx)
+	places := s.places()
+	i := slices.IndexFunc(places, func(at place) bool { return at.name == name })
+	if i < 0 {
+		return false, false
+	}
+	at, keeping := places[i], withRole(places, roleOwn, roleServer, roleOffsite)
+	only := func(p Piece, in placeSet) bool {
+		return in&at.bit != 0 && in&keeping == 0 && (p.Kind != Pack || used[p] || running || err != nil)
+	}
+	s.at(at, func() {
+		needed, known = len(s.index.newest(1, only))+len(s.packs.newest(1, only)) > 0, !at.listedAt.IsZero() && !running
+	})
+	return needed, known
 }

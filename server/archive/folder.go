@@ -8,10 +8,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
 	"paas/atomicfile"
 	"paas/cluster"
+	"paas/server/archive/chunk"
 )
 
 // Folder is the Location on this server's disk.
@@ -43,8 +43,20 @@ func (f Folder) Open(_ context.Context, id cluster.ArchiveID, p Piece) (io.ReadC
 	return os.Open(f.path(id, p))
 }
 
+func (f Folder) ReadAt(_ context.Context, id cluster.ArchiveID, p Piece, buf []byte, offset int64) error {
+	file, err := os.Open(f.path(id, p))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if _, err = file.ReadAt(buf, offset); errors.Is(err, io.EOF) {
+		return chunk.ErrDamaged
+	}
+	return err
+}
+
 func (f Folder) Put(_ context.Context, id cluster.ArchiveID, p Piece, from io.Reader, _ int64) error {
-	_, err := f.write(id, &p, func(w io.Writer) error { return copyChecked(w, from, p) })
+	_, err := f.write(id, &p, reserveFor, func(w io.Writer) error { return copyChecked(w, from, p) })
 	return err
 }
 
@@ -57,13 +69,13 @@ func (f Folder) Remove(_ context.Context, id cluster.ArchiveID, p Piece) error {
 }
 
 // write stores the output of fill atomically and durably. The file is named after p when fill has returned.
-func (f Folder) write(id cluster.ArchiveID, p *Piece, fill func(io.Writer) error) (size int64, err error) {
+func (f Folder) write(id cluster.ArchiveID, p *Piece, reserve reserveRule, fill func(io.Writer) error) (size int64, err error) {
 	file, err := atomicfile.Create(f.Temp)
 	if err != nil {
 		return 0, err
 	}
 	defer file.Discard()
-	w := &reservingWriter{file: file.File}
+	w := &reservingWriter{file: file.File, reserve: reserve}
 	if err := fill(w); err != nil {
 		return 0, err
 	}
@@ -77,18 +89,31 @@ func (f Folder) write(id cluster.ArchiveID, p *Piece, fill func(io.Writer) error
 	return w.written, errors.Join(file.Commit(f.path(id, *p)), atomicfile.SyncDir(f.Dir))
 }
 
-// reservingWriter leaves 10 % of the disk free, up to reserveBytes, because the cluster state is on the same disk.
+// reserveRule returns the space that backups leave free on a disk, because the cluster state is on the same one.
+type reserveRule func(totalBytes int64) int64
+
+func reserveFor(totalBytes int64) int64 { return min(5<<30, totalBytes/10) }
+
+// transitReserveFor applies to a file that stays only until the bucket has it.
+func transitReserveFor(totalBytes int64) int64 { return reserveFor(totalBytes) / 4 }
+
+// SpareBytes returns the space into which a cache may grow. It is negative if the cache should shrink, to leave room for the
+// backups that have no other place.
+func (f Folder) SpareBytes() int64 {
+	free, total := diskOf(f.Temp)
+	return free - 2*reserveFor(total)
+}
+
+// reservingWriter fails when the disk has only its reserve left.
 type reservingWriter struct {
 	file              *os.File
+	reserve           reserveRule
 	written, nextLook int64
 }
 
-const reserveBytes = 5 << 30
-
 func (w *reservingWriter) Write(p []byte) (int, error) {
-	var disk syscall.Statfs_t
-	if w.written >= w.nextLook && syscall.Fstatfs(int(w.file.Fd()), &disk) == nil {
-		if free := int64(disk.Bavail) * disk.Bsize; free < min(reserveBytes, int64(disk.Blocks)*disk.Bsize/10) {
+	if w.written >= w.nextLook {
+		if free, total := diskOf(filepath.Dir(w.file.Name())); free < w.reserve(total) {
 			return 0, fmt.Errorf("the server's disk has only %d MiB left", free>>20)
 		}
 		w.nextLook = w.written + 8<<20

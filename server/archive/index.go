@@ -8,6 +8,8 @@ import (
 // placeSet has one bit for each place.
 type placeSet uint64
 
+const allPlaces = ^placeSet(0)
+
 // index records which places have which piece. A week of log has 60,480 pieces, so the index stores each piece once,
 // keeps them in order, and does not copy them for readers. It is not safe for concurrent use.
 type index struct {
@@ -36,23 +38,33 @@ func comparePieces(a, b Piece) int {
 		cmp.Compare(a.Sum, b.Sum))
 }
 
-// parseListing returns the pieces among the files of a place, in order.
-func parseListing(sizes map[string]int64) []file {
-	files := make([]file, 0, len(sizes))
+// parseListing returns the packs and the other pieces among the files of a place, in order.
+func parseListing(sizes map[string]int64) (pieces, packs []file) {
+	pieces = make([]file, 0, len(sizes))
 	for name, size := range sizes {
-		if p, ok := parseName(name); ok {
-			files = append(files, file{p, size})
+		if p, ok := parseName(name); ok && p.Kind == Pack {
+			packs = append(packs, file{p, size})
+		} else if ok {
+			pieces = append(pieces, file{p, size})
 		}
 	}
-	slices.SortFunc(files, func(a, b file) int { return comparePieces(a.Piece, b.Piece) })
-	return files
+	for _, files := range [][]file{pieces, packs} {
+		slices.SortFunc(files, func(a, b file) int { return comparePieces(a.Piece, b.Piece) })
+	}
+	return pieces, packs
 }
 
-func (x *index) has(place placeSet, p Piece) (size int64, ok bool) {
+func (x *index) find(p Piece) holding {
 	if i, found := slices.BinarySearchFunc(x.pieces, p, comparePieces); found {
-		return x.holdings[i].size, x.holdings[i].places&place != 0
+		return x.holdings[i]
 	}
-	return 0, false
+	return holding{}
+}
+
+// has returns the size of a piece, and whether any of places has it.
+func (x *index) has(places placeSet, p Piece) (size int64, ok bool) {
+	h := x.find(p)
+	return h.size, h.places&places != 0
 }
 
 func (x *index) add(place placeSet, p Piece, size int64) {
@@ -115,10 +127,20 @@ func (x *index) summarize() Summary {
 	return *x.summary
 }
 
-// missing returns at most limit pieces of a kind that only other places have, the newest first.
-func (x *index) missing(place placeSet, kind Kind, limit int) (lacked Pieces) {
+// newest returns at most limit pieces that match, the newest first.
+func (x *index) newest(limit int, match func(Piece, placeSet) bool) (found Pieces) {
+	for i := len(x.holdings) - 1; i >= 0 && len(found) < limit; i-- {
+		if match(x.pieces[i], x.holdings[i].places) {
+			found = append(found, x.pieces[i])
+		}
+	}
+	return found
+}
+
+// missing returns at most limit pieces of a kind that a place should get from others, the newest first.
+func (x *index) missing(place placeSet, kind Kind, limit int, policy cachePolicy) (lacked Pieces) {
 	for i := len(x.holdings) - 1; i >= 0 && len(lacked) < limit; i-- {
-		if at := x.holdings[i].places; at&place == 0 && at != 0 && x.pieces[i].Kind == kind {
+		if at := x.holdings[i].places; at&place == 0 && at != 0 && x.pieces[i].Kind == kind && !policy.omits(x.pieces[i], at) {
 			lacked = append(lacked, x.pieces[i])
 		}
 	}

@@ -38,14 +38,15 @@ func TestTheIndexAgreesWithOneSetForEachPlace(t *testing.T) {
 				for _, p := range rapid.SliceOfN(piece, 0, 5).Draw(t, "listing") {
 					listing[p.Name()], model[place][p] = 1, 1
 				}
-				x.replace(place, parseListing(listing))
+				pieces, _ := parseListing(listing)
+				x.replace(place, pieces)
 			}
 			union := map[Piece]int64{}
 			for _, has := range model {
 				maps.Copy(union, has)
 			}
 			want, lacks := Pieces(slices.SortedFunc(maps.Keys(union), comparePieces)),
-				len(x.missing(place, Log, 99))+len(x.missing(place, Full, 99))
+				len(x.missing(place, Log, 99, cachePolicy{}))+len(x.missing(place, Full, 99, cachePolicy{}))
 			if !slices.Equal(x.all(), want) || x.bytes(place) != int64(len(model[place])) || lacks != len(want)-len(model[place]) {
 				t.Fatalf("the index has %v, want %v", x, model)
 			}
@@ -82,7 +83,7 @@ func (weekOfLog) List(context.Context, cluster.ArchiveID) (map[string]int64, err
 func weekReplicator(t testing.TB) *Replicator {
 	key, _ := NewKey()
 	s, err := NewReplicator(Config{ID: "a", Key: key, Name: "a", Others: func() map[string]Location {
-		return map[string]Location{"a": weekOfLog{}, "b": weekOfLog{}, "c": weekOfLog{}, "bucket": weekOfLog{}}
+		return map[string]Location{"a": weekOfLog{}, "b": weekOfLog{}, "c": weekOfLog{}, "bucket": Offsite{weekOfLog{}}}
 	}})
 	if err == nil {
 		err = s.Refresh(t.Context())
@@ -96,7 +97,7 @@ func weekReplicator(t testing.TB) *Replicator {
 // tenSeconds makes the calls that the leader makes in 10 s.
 func tenSeconds(ctx context.Context, s *Replicator) {
 	for _, kind := range []Kind{Log, Log, Log, Log, Log, Full} {
-		_ = s.Replicate(ctx, kind) // no piece is missing
+		_, _ = s.Replicate(ctx, kind) // no piece is missing
 	}
 	for range 2 {
 		s.Pieces()
@@ -134,7 +135,7 @@ func BenchmarkWeekOfLog(b *testing.B) {
 	})
 	b.Run("new piece", func(b *testing.B) {
 		for ; b.Loop(); next++ {
-			for place := range s.places() {
+			for _, place := range s.places() {
 				s.stored(place, weekPiece(next), 1)
 			}
 			tenSeconds(b.Context(), s)

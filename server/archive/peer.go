@@ -3,8 +3,13 @@ package archive
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"io"
 	"net/http"
+	"os"
+	"strconv"
+	"time"
 
 	"paas/cluster"
 )
@@ -29,12 +34,32 @@ func (f Folder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		err = f.Put(r.Context(), id, p, r.Body, r.ContentLength)
 	case r.Method == http.MethodDelete:
 		err = f.Remove(r.Context(), id, p)
+	case r.URL.Query().Has("offset"):
+		err = servePart(w, r, f.path(id, p))
 	default:
 		http.ServeFile(w, r, f.path(id, p))
 	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 	}
+}
+
+// servePart sends as much of the requested part as a file has.
+func servePart(w http.ResponseWriter, r *http.Request, name string) error {
+	file, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	info, err := file.Stat()
+	offset, badOffset := strconv.ParseUint(r.URL.Query().Get("offset"), 10, 62)
+	size, badSize := strconv.ParseUint(r.URL.Query().Get("bytes"), 10, 62)
+	if err := errors.Join(err, badOffset, badSize); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/octet-stream")
+	http.ServeContent(w, r, "", time.Time{}, io.NewSectionReader(file, int64(offset), max(0, min(int64(size), info.Size()-int64(offset)))))
+	return nil
 }
 
 // Peer is the Location on another server. The function sends a request there, and fails for any status but 2xx.
@@ -58,6 +83,15 @@ func (ask Peer) Open(ctx context.Context, id cluster.ArchiveID, p Piece) (io.Rea
 		return nil, err
 	}
 	return res.Body, nil
+}
+
+func (ask Peer) ReadAt(ctx context.Context, id cluster.ArchiveID, p Piece, buf []byte, offset int64) error {
+	res, err := ask(ctx, http.MethodGet, fmt.Sprintf("%s?offset=%d&bytes=%d", peerPath(id, p.Name()), offset, len(buf)), nil)
+	if err != nil {
+		return err
+	}
+	defer res.Body.Close()
+	return readPart(res.Body, res.ContentLength, buf, 0)
 }
 
 func (ask Peer) Put(ctx context.Context, id cluster.ArchiveID, p Piece, from io.Reader, _ int64) error {

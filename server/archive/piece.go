@@ -16,6 +16,8 @@ type Kind string
 const (
 	Full Kind = "full"
 	Log  Kind = "log"
+	// Pack holds chunks of full backups. It has only Until, which is the time of its creation, and Sum.
+	Pack Kind = "pack"
 )
 
 // Piece describes one file of an archive.
@@ -29,8 +31,10 @@ type Piece struct {
 	// Cursor is the database's position at which the next log piece begins; see Position. A full backup of data has
 	// none, or RestorePoint.
 	Cursor string
-	// Sum is the beginning of the file's SHA-256, in hexadecimal.
+	// Sum is the beginning of the file's hash, in hexadecimal; see newSum.
 	Sum string
+	// Chunked is set for a full backup whose file is a chunk.Manifest, and not the data itself.
+	Chunked bool `cbor:",omitempty"`
 }
 
 // RestorePoint is the Cursor of a full backup that was made on request, which is never thinned. Versions that do not know
@@ -39,11 +43,23 @@ const RestorePoint = "point"
 
 const sumBytes = 8
 
-var nameRE = cluster.Pattern(`^([1-9][0-9]{0,15})_(full|log)_(0|[1-9][0-9]{0,15})_([A-Za-z0-9.-]{0,100})_([0-9a-f]{16})\.zst\.age$`)
+// Versions that cannot read manifests and packs do not recognize their names either.
+var (
+	nameRE = cluster.Pattern(`^([1-9][0-9]{0,15})_(full|log)_(0|[1-9][0-9]{0,15})_([A-Za-z0-9.-]{0,100})_([0-9a-f]{16})` +
+		`(\.manifest)?\.zst\.age$`)
+	packNameRE = cluster.Pattern(`^([1-9][0-9]{0,15})_([0-9a-f]{16})\.pack$`)
+)
 
 // Name returns the name of the piece's file.
 func (p Piece) Name() string {
-	return fmt.Sprintf("%d_%s_%d_%s_%s.zst.age", p.Until, p.Kind, p.After, p.Cursor, p.Sum)
+	if p.Kind == Pack {
+		return fmt.Sprintf("%d_%s.pack", p.Until, p.Sum)
+	}
+	suffix := ".zst.age"
+	if p.Chunked {
+		suffix = ".manifest" + suffix
+	}
+	return fmt.Sprintf("%d_%s_%d_%s_%s%s", p.Until, p.Kind, p.After, p.Cursor, p.Sum, suffix)
 }
 
 // Time returns Until.
@@ -63,14 +79,23 @@ func (p Piece) Position() (position, checksum string) {
 func parseName(name string) (Piece, bool) {
 	m := nameRE().FindStringSubmatch(name)
 	if m == nil {
-		return Piece{}, false
+		return parsePackName(name)
 	}
 	own := strings.Clone(m[4] + m[5]) // so that the piece does not keep the whole name in memory
-	p := Piece{Kind: Log, Cursor: own[:len(m[4])], Sum: own[len(m[4]):]}
+	p := Piece{Kind: Log, Cursor: own[:len(m[4])], Sum: own[len(m[4]):], Chunked: m[6] != ""}
 	if m[2] == string(Full) {
 		p.Kind = Full
 	}
 	p.Until, _ = strconv.ParseInt(m[1], 10, 64) // the pattern admits only numbers that fit
 	p.After, _ = strconv.ParseInt(m[3], 10, 64)
-	return p, p.After < p.Until
+	return p, p.After < p.Until && (p.Kind == Full || !p.Chunked)
+}
+
+func parsePackName(name string) (Piece, bool) {
+	m := packNameRE().FindStringSubmatch(name)
+	if m == nil {
+		return Piece{}, false
+	}
+	until, _ := strconv.ParseInt(m[1], 10, 64) // the pattern admits only numbers that fit
+	return Piece{Kind: Pack, Until: until, Sum: strings.Clone(m[2])}, true
 }

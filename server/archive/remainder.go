@@ -18,24 +18,30 @@ type Remainder struct {
 func (s *Replicator) Without(lost func(place string) bool) Remainder {
 	var kept placeSet
 	unlisted := false
-	for name := range s.places() {
-		if !lost(name) {
-			s.at(name, func(k *placeState) { kept, unlisted = kept|k.bit, unlisted || k.listedAt.IsZero() })
+	for _, at := range s.places() {
+		if !lost(at.name) {
+			s.at(at, func() { kept, unlisted = kept|at.bit, unlisted || at.listedAt.IsZero() })
 		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	until := s.index.restorableUntil(kept)
-	return Remainder{Until: until, Bytes: s.index.bytes(kept), Unknown: unlisted && until.IsZero()}
+	until := s.restorableUntil(kept)
+	return Remainder{Until: until, Bytes: s.bytesAt(kept), Unknown: unlisted && until.IsZero()}
 }
 
 // restorableUntil returns the end of the last span of the pieces in places. A log piece after a missing one is useless.
-func (x *index) restorableUntil(places placeSet) time.Time {
+// The caller holds mu.
+func (s *Replicator) restorableUntil(places placeSet) time.Time {
+	x, first := &s.index, 0
 	spans := x.summarize().Spans
-	if first := slices.IndexFunc(x.holdings, func(h holding) bool { return h.places&places == 0 }); first >= 0 {
+	usable := func(i int) bool { return x.holdings[i].places&places != 0 && s.complete(x.pieces[i], places) }
+	for first < len(x.pieces) && usable(first) {
+		first++
+	}
+	if first < len(x.pieces) {
 		held := slices.Clip(x.pieces[:first]) // usually only the newest pieces are missing, and nothing is copied
 		for i := first; i < len(x.pieces); i++ {
-			if x.holdings[i].places&places != 0 {
+			if usable(i) {
 				held = append(held, x.pieces[i])
 			}
 		}

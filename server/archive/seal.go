@@ -10,8 +10,10 @@ import (
 
 	"filippo.io/age"
 	"github.com/klauspost/compress/zstd"
+	"github.com/zeebo/blake3"
 
 	"paas/cluster"
+	"paas/server/archive/chunk"
 )
 
 // NewKey generates a key for backups, in the format of the program age.
@@ -56,19 +58,24 @@ func unseal(key *age.X25519Identity, to io.Writer, from io.Reader) error {
 	return err
 }
 
-// errDamaged is returned for a file whose content has changed.
-var errDamaged = errors.New("checksum mismatch")
+// newSum returns the hash for Piece.Sum. Packs are nearly all of the data, and on most CPUs BLAKE3 is several times faster.
+func newSum(kind Kind) hash.Hash {
+	if kind == Pack {
+		return blake3.New()
+	}
+	return sha256.New()
+}
 
 func sumOf(h hash.Hash) string { return hex.EncodeToString(h.Sum(nil)[:sumBytes]) }
 
-// copyChecked copies the file of a piece, and returns errDamaged if it has another checksum.
+// copyChecked copies the file of a piece, and returns chunk.ErrDamaged if it has another checksum.
 func copyChecked(to io.Writer, from io.Reader, p Piece) error {
-	sum := sha256.New()
+	sum := newSum(p.Kind)
 	if _, err := io.Copy(io.MultiWriter(to, sum), from); err != nil {
 		return err
 	}
 	if sumOf(sum) != p.Sum {
-		return errDamaged
+		return chunk.ErrDamaged
 	}
 	return nil
 }

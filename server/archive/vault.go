@@ -2,7 +2,6 @@ package archive
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -32,12 +31,13 @@ func NewVault(place Location, id cluster.ArchiveID, key cluster.Redacted) (*Vaul
 	return &Vault{place, id, identity}, nil
 }
 
-// List returns all pieces.
+// List returns all pieces, without packs.
 func (v *Vault) List(ctx context.Context) (all Pieces, err error) {
 	ctx, cancel := context.WithTimeout(ctx, listTime)
 	defer cancel()
 	sizes, err := v.place.List(ctx, v.id)
-	for _, f := range parseListing(sizes) {
+	pieces, _ := parseListing(sizes)
+	for _, f := range pieces {
 		all = append(all, f.Piece)
 	}
 	return all, err
@@ -51,14 +51,24 @@ func (v *Vault) Put(ctx context.Context, p Piece, temp string, fill func(io.Writ
 	}
 	defer os.Remove(file.Name())
 	defer file.Close()
-	staged, sum := &reservingWriter{file: file}, sha256.New()
+	staged, sum := &reservingWriter{file: file, reserve: transitReserveFor}, newSum(p.Kind)
 	if err := seal(v.key, io.MultiWriter(staged, sum), fill); err != nil {
 		return p, err
 	}
 	p.Sum = sumOf(sum)
 	ctx, cancel := withTransferTimeout(ctx, 2*staged.written) // it is read back
 	defer cancel()
-	return p, v.place.Put(ctx, v.id, p, io.NewSectionReader(file, 0, staged.written), staged.written)
+	return p, putAndReadBack(ctx, v.place, v.id, p, io.NewSectionReader(file, 0, staged.written), staged.written)
+}
+
+func putAndReadBack(ctx context.Context, to Location, id cluster.ArchiveID, p Piece, from io.Reader, size int64) error {
+	if err := to.Put(ctx, id, p, from, size); err != nil {
+		return err
+	}
+	if err := check(ctx, to, id, p, io.Discard); err != nil {
+		return fmt.Errorf("read an object back: %w", err)
+	}
+	return nil
 }
 
 // Read writes the content of a piece. After an error, the output is incomplete.

@@ -25,13 +25,16 @@ type Backups struct {
 	serverName string
 	volumes    *fleet.VolumeReports
 	copies     copyTracker
+	spaces     func(cluster.NodeID) []cluster.Space
+	turns      turns
 	// state describes the scheduled backups of the state; nil without a bucket, and on followers.
 	state atomic.Pointer[api.StateBackup]
 
-	mu       sync.Mutex
-	keepers  map[cluster.ArchiveID]*archiveKeeper // guarded by mu, as is the rest
-	bucket   *archive.Bucket
-	bucketOf *cluster.BackupSettings
+	mu        sync.Mutex
+	keepers   map[cluster.ArchiveID]*archiveKeeper // guarded by mu, as is the rest
+	buckets   map[string]*archive.Bucket
+	bucketsOf *cluster.BackupSettings
+	share     cacheShare
 }
 
 const (
@@ -67,7 +70,7 @@ func (a *Backups) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKee
 		return nil, err
 	}
 	replicator, err := archive.NewReplicator(archive.Config{ID: id, Key: key, Folder: a.local, Name: a.ownPlace(),
-		Others: func() map[string]archive.Location { return a.others(id) }})
+		Others: func() map[string]archive.Location { return a.others(id) }, CacheBytes: a.cacheBytes})
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +79,7 @@ func (a *Backups) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKee
 	k := a.keepers[id]
 	if k == nil || k.term != term { // a request may have left it, and another leader may have added pieces since
 		k = &archiveKeeper{scripts: a.scripts, id: id, term: term, replicator: replicator, failures: map[archive.Kind]error{},
-			gap: make(chan struct{}, 1)}
+			gap: make(chan struct{}, 1), turns: a.turns, spaces: a.spaces}
 		a.keepers[id] = k
 	}
 	a.mu.Unlock()
@@ -103,8 +106,7 @@ func (a *Backups) Key(ctx context.Context) (cluster.Redacted, error) {
 	return cluster.Redacted(key), err
 }
 
-// others returns the other servers that are up, and the bucket. A restore test has the bucket only for the archives that
-// it has inherited, which it never writes.
+// others returns the other servers that are up, and the buckets.
 func (a *Backups) others(of cluster.ArchiveID) map[string]archive.Location {
 	st, places := a.Store.State(), map[string]archive.Location{}
 	for name, id := range a.otherServers(st) {
@@ -112,12 +114,7 @@ func (a *Backups) others(of cluster.ArchiveID) map[string]archive.Location {
 			return a.peers.Request(ctx, id, method, path, body)
 		})
 	}
-	x, settings := st.Archive(of), st.BackupSettings()
-	if settings != nil && settings.Bucket != nil && (!settings.Test || x != nil && x.Inherited != nil) {
-		if bucket := a.BucketFor(settings); bucket != nil {
-			places[settings.Bucket.URL] = bucket
-		}
-	}
+	a.addBuckets(places, st, of)
 	return places
 }
 
@@ -125,27 +122,6 @@ func (a *Backups) others(of cluster.ArchiveID) map[string]archive.Location {
 func RestoreTestError() error {
 	return cluster.Conflict("bucket", "this cluster is a restore test, and writes to no bucket").
 		WithHint("to use it in production, restore again without --test")
-}
-
-// BucketFor returns the one client of the bucket; nil if the settings cannot be used.
-func (a *Backups) BucketFor(settings *cluster.BackupSettings) *archive.Bucket {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.bucketOf != settings {
-		a.bucket, a.bucketOf = nil, settings
-		secret, err := a.Sealer.Open(settings.BucketSecret, BucketPurpose)
-		if err == nil {
-			a.bucket, err = a.openBucket(settings.Bucket, cluster.Redacted(secret))
-		}
-		if err != nil {
-			a.Log.Error("the backup bucket must be set again", "err", err)
-		}
-	}
-	return a.bucket
-}
-
-func (a *Backups) openBucket(b *cluster.Bucket, secret cluster.Redacted) (*archive.Bucket, error) {
-	return archive.NewBucket(b, secret, a.Guard(true)) // only admins name it
 }
 
 // readings returns the metrics of all archives.

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -36,6 +34,7 @@ const (
 	BackupTimeLimit   = 12 * time.Hour
 	volumeBackupEvery = 24 * time.Hour
 	restoreTestEvery  = 7 * 24 * time.Hour
+	sweepEvery        = 10 * time.Minute
 	// restoreTestRetry is the delay before the first restore test, and after a failed one.
 	restoreTestRetry = time.Hour
 	// maxArchiveLead is how far backups may be dated in the future before a new archive begins. It allows for a failover
@@ -55,6 +54,10 @@ type archiveKeeper struct {
 	term       <-chan struct{} // identifies the leader's term in which the pieces were listed
 	reading    atomic.Pointer[metric.SampleSet]
 	gap        chan struct{} // capacity 1: the log has a new gap
+	turns      turns
+	spaces     func(cluster.NodeID) []cluster.Space
+	running    atomic.Pointer[activity] // the backup or restore that began last, while it runs
+	tested     atomic.Bool              // whether this keeper has run a restore test
 	// databaseBehind is set if the database's clock was behind the archive when the last log piece was saved.
 	databaseBehind atomic.Bool
 	// substitute is what a recovery restores, because the newest data of this inherited archive is unrestorable.
@@ -82,13 +85,26 @@ func (k *archiveKeeper) run(ctx context.Context) {
 	}
 	jobs.Go(func() { k.followLog(ctx) })
 	jobs.Go(func() { k.saveWhenDue(ctx) })
-	loop(logEvery/5, "failed to copy a database's transaction log", func(ctx context.Context) error { return k.replicator.Replicate(ctx, archive.Log) })
-	loop(logEvery, "failed to copy a backup", func(ctx context.Context) error { return k.replicator.Replicate(ctx, archive.Full) })
+	loop(logEvery/5, "failed to copy a database's transaction log", func(ctx context.Context) error {
+		_, err := k.replicator.Replicate(ctx, archive.Log)
+		return err
+	})
+	loop(logEvery, "failed to copy a backup", k.replicateFull)
 	loop(time.Minute, "a backup failed its restore test", k.testRestoreIfDue)
 	loop(time.Minute, "failed to remove old backups", k.expire)
+	loop(sweepEvery, "failed to free the space of old backups", k.sweep)
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, metric.SampleInterval) {
 		k.reading.Store(k.measure(time.Now()))
 	}
+}
+
+// replicateFull copies the full backups to all places, and keeps the servers' caches within their limit meanwhile.
+func (k *archiveKeeper) replicateFull(ctx context.Context) (err error) {
+	for more := true; more && ctx.Err() == nil; {
+		more, err = k.replicator.Replicate(ctx, archive.Full)
+		err = errors.Join(err, k.replicator.Evict(ctx))
+	}
+	return err
 }
 
 // record returns the archive; an empty one after its removal.
@@ -128,11 +144,11 @@ func (k *archiveKeeper) note(kind archive.Kind, err error) error {
 	return err
 }
 
-// fullDue reports whether the newest full backup is old, or the log does not continue it.
+// fullDue reports whether the newest full backup is old or damaged, or the log does not continue it.
 func (k *archiveKeeper) fullDue() bool {
 	every, logs := k.schedule()
 	has := k.replicator.Summary()
-	if has.Broken || has.Full.Until == 0 {
+	if has.Broken || has.Full.Until == 0 || k.replicator.Damaged(has.Full) && time.Since(k.savedAt) > BackupRetry {
 		return true
 	}
 	age := backupAge(has.Full.Time(), k.savedAt, logs)
@@ -182,7 +198,7 @@ func (k *archiveKeeper) saveWhenDue(ctx context.Context) {
 	for failures := 0; ctx.Err() == nil; {
 		k.restartIfMisdated(ctx)
 		began, delay := time.Now(), logEvery
-		err := k.saveFull(ctx, func() bool { return k.active() && k.fullDue() || k.awaitsFirstBackup() })
+		err := k.saveScheduled(ctx)
 		if err == nil {
 			failures = 0
 		} else if failures++; failures == 1 && ctx.Err() == nil {
@@ -201,67 +217,6 @@ func (k *archiveKeeper) saveWhenDue(ctx context.Context) {
 		}
 	}
 }
-
-// saveFull waits for a running full backup, and then makes one if it is still wanted.
-func (k *archiveKeeper) saveFull(ctx context.Context, wanted func() bool) error {
-	return k.saveMarked(ctx, "", wanted)
-}
-
-// saveRestorePoint makes a full backup that is kept for the whole retention period.
-func (k *archiveKeeper) saveRestorePoint(ctx context.Context) error {
-	return k.saveMarked(ctx, archive.RestorePoint, func() bool { return true })
-}
-
-func (k *archiveKeeper) saveMarked(ctx context.Context, mark string, wanted func() bool) error {
-	k.saving.Lock()
-	defer k.saving.Unlock()
-	if !wanted() {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, BackupTimeLimit)
-	defer cancel()
-	defer k.releaseLog(ctx)
-	if err := k.saveLog(ctx, 0); err != nil {
-		return err
-	}
-	err := k.replicator.Add(func(w io.Writer) (archive.Piece, error) {
-		after := k.replicator.Summary().Log.Until
-		until, err := k.writeFull(ctx, w)
-		until = max(until, earliestFull(k.replicator.Summary()))
-		return archive.Piece{Kind: archive.Full, After: after, Until: until, Cursor: mark}, err
-	})
-	if k.note(archive.Full, err) != nil {
-		return err
-	}
-	k.savedAt = time.Now()
-	return k.saveLog(ctx, 0) // the backup needs the log up to its end
-}
-
-// writeFull writes a full backup, and returns its Unix time in milliseconds. With a log, that is by the database's
-// clock, like the times in the log. Otherwise it is by the leader's, which also decides when the next one is due.
-func (k *archiveKeeper) writeFull(ctx context.Context, w io.Writer) (until int64, err error) {
-	x := k.record()
-	if x.Service == nil {
-		v, err := k.Store.State().Volume(x.App, x.Volume)
-		if err == nil {
-			err = k.readVolume(ctx, v, w)
-		}
-		return time.Now().UnixMilli(), err
-	}
-	primary, until := k.primary(), time.Now().UnixMilli()
-	result, err := k.inPrimary(ctx, x.App, script{name: services.Backup, out: w})
-	if err == nil && k.primary() != primary { // the new primary's log may not continue this backup
-		err = errors.New("the database failed over during the backup")
-	}
-	if _, logs := k.schedule(); err == nil && logs {
-		_, err = fmt.Sscan(result, &until)
-	}
-	return until, err
-}
-
-// earliestFull returns the earliest time that a new full backup can have and still be the newest piece, after a clock
-// was set back. It skips the millisecond that a log piece in progress gets then.
-func earliestFull(has archive.Summary) int64 { return max(has.Full.Until, has.Log.Until) + 2 }
 
 // releaseLog lets a database without scheduled backups drop its log.
 func (k *archiveKeeper) releaseLog(ctx context.Context) {
@@ -302,12 +257,23 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 	}
 	// Pieces from well after the end are another cluster's: this one was restored from a file, and its original runs.
 	if all := k.replicator.Pieces(); len(all) == 0 || x.Successor != "" || all.End().Before(x.EndedAt.Add(BackupTimeLimit)) {
-		if err := k.replicator.Remove(ctx, all); err != nil {
+		if err := k.replicator.RemoveAll(ctx); err != nil {
 			return err
 		}
 	}
 	_, err := k.Store.Propose(ctx, command.RemoveArchive{By: control.Platform(), ID: k.id})
 	return err
+}
+
+// sweep deletes unused packs. It keeps them longer while a server is absent, which may have the only copy of a manifest.
+func (k *archiveKeeper) sweep(ctx context.Context) error {
+	var patience time.Duration
+	for n := range k.Store.State().Servers() {
+		if n.ID != k.Self && n.State != cluster.NodeUp {
+			patience = k.retention()
+		}
+	}
+	return k.replicator.Sweep(ctx, patience)
 }
 
 // expired reports whether all of an archive is to be deleted. The caller holds inUse.
@@ -360,7 +326,7 @@ func (k *archiveKeeper) measure(now time.Time) *metric.SampleSet {
 	}
 	r.Add(metric.ArchiveUnreadable, metric.BoolValue(x.Rehearsal != nil && x.Rehearsal.Failed))
 	r.Add(metric.ArchiveUncopied, metric.BoolValue(slices.ContainsFunc(k.replicator.Copies(), func(c archive.Copy) bool {
-		return c.Failure != nil
+		return c.Failure != nil && !c.Former
 	})))
 	return r
 }

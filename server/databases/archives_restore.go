@@ -23,6 +23,14 @@ type restoration struct {
 	*archiveKeeper
 	pieces archive.Pieces
 	moment time.Time
+	// report gets the progress; it may be nil.
+	report *control.Report
+}
+
+// reporting returns a copy of r that reports its progress.
+func (r restoration) reporting(to *control.Report) *restoration {
+	r.report = to
+	return &r
 }
 
 // archiveAt returns the keeper of the archive that a volume, or with "" a service, had at a moment; zero means now.
@@ -166,14 +174,16 @@ func (k *archiveKeeper) choose(moment time.Time) (*restoration, error) {
 		return nil, refused.Because("no backup covers %s", format.Second(moment)).
 			WithHint("omit --to for the latest data, or list the times that can be restored: paas volumes backups -a " + string(k.record().App))
 	}
-	return &restoration{k, pieces, cluster.Earlier(moment, pieces[len(pieces)-1].Time())}, nil
+	return &restoration{archiveKeeper: k, pieces: pieces, moment: cluster.Earlier(moment, pieces.End())}, nil
 }
 
 // write writes the content of the pieces.
 func (r *restoration) write(ctx context.Context, to io.Writer) error {
 	r.inUse.RLock()
 	defer r.inUse.RUnlock()
-	return r.replicator.Read(ctx, r.pieces, to)
+	meter, done := r.begin("restore", r.report, r.replicator.ContentBytes(ctx, r.pieces[0]))
+	defer done()
+	return r.replicator.Read(ctx, r.pieces, io.MultiWriter(to, meter))
 }
 
 // restoreProcess is the size of the container that restores a database.
@@ -218,7 +228,7 @@ func (r *restoration) load(ctx context.Context, node cluster.NodeID, a mesh.Assi
 func (r *restoration) fill(ctx context.Context, progress *control.Report, v *cluster.Volume, image cluster.Image) error {
 	progress.Step("Restoring %s as of %s", r.record().App, format.Second(r.moment))
 	mounts := []cluster.Mount{r.Store.State().RefOf(v).Mount}
-	_, err := r.load(ctx, v.Node, mesh.Assignment{App: v.App, Image: image, Mounts: mounts})
+	_, err := r.reporting(progress).load(ctx, v.Node, mesh.Assignment{App: v.App, Image: image, Mounts: mounts})
 	if unrestorable(err) {
 		progress.Step("That failed; searching for the last time that can be restored")
 		if last, _ := r.fallback(ctx, v.Node, mesh.Assignment{App: v.App, Image: image}); last != nil { // else the first error is reported

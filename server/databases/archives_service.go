@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"paas/api"
@@ -45,14 +44,21 @@ func (k *archiveKeeper) describe(info *api.ArchiveInfo) {
 	for _, s := range k.replicator.Summary().Spans {
 		info.Spans = append(info.Spans, api.BackupSpan(s))
 	}
-	for _, p := range k.replicator.Pieces() {
+	for _, p := range k.replicator.Summary().Fulls {
 		covers := func(s api.BackupSpan) bool { return !s.From.After(p.Time()) && !s.To.Before(p.Time()) }
-		if p.Kind == archive.Full && slices.ContainsFunc(info.Spans, covers) {
+		if slices.ContainsFunc(info.Spans, covers) {
 			info.Full = append(info.Full, p.Time())
 		}
+		if k.replicator.Damaged(p) {
+			info.Damaged = append(info.Damaged, p.Time())
+		}
+	}
+	if a := k.running.Load(); a != nil {
+		info.Progress = a.name + ": " + a.meter.String()
 	}
 	for _, c := range k.replicator.Copies() {
-		info.Copies = append(info.Copies, api.BackupCopy{Place: c.Place, Bytes: c.Bytes, Failure: control.FailureText(c.Failure)})
+		info.Copies = append(info.Copies, api.BackupCopy{Place: c.Place, Bytes: c.Bytes, Partial: c.Partial,
+			Failure: control.FailureText(c.Failure)})
 	}
 	v, err := k.Store.State().Volume(info.App, info.Volume)
 	info.OneHost = err == nil && v.Node == k.Self && len(info.Copies) == 1
@@ -77,20 +83,10 @@ func (a *Backups) BackUp(
 			return "automatic backups are off", nil
 		case api.BackUpVerify:
 			r.Step("Testing a restore of the latest backup")
-			result, err := k.testRestore(ctx)
+			result, err := k.testRestore(ctx, r)
 			return "the latest backup can be restored: " + result, control.Explain(err, "the latest backup failed its restore test", app)
 		}
-		r.Step("Creating a backup")
-		if err := k.saveRestorePoint(ctx); err != nil {
-			return "", err
-		}
-		var places []string
-		for _, c := range k.replicator.Copies() {
-			places = append(places, c.Place)
-		}
-		err = cmp.Or(k.replicator.Replicate(ctx, archive.Full), k.replicator.Replicate(ctx, archive.Log))
-		return "the backup is stored on " + strings.Join(places, ", "),
-			control.Explain(err, "the backup was created, but not copied to every location", app)
+		return k.backUpNow(ctx, r)
 	})
 }
 
@@ -138,6 +134,7 @@ func (a *Backups) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, er
 			info.Warnings = bucket.Warnings(ctx)
 		}
 	}
+	info.Warnings = append(info.Warnings, formerBucketWarnings(settings)...)
 	return info, nil
 }
 
@@ -167,6 +164,9 @@ func (a *Backups) SetBackupStorage(ctx context.Context, in api.BackupStorage) er
 		}
 	}
 	_, err := a.Store.Propose(ctx, set)
+	if err == nil && a.Store.State().BackupSettings() != nil {
+		a.releaseCopiedBuckets(ctx) // so that the user is warned only of a bucket that is needed
+	}
 	return err
 }
 

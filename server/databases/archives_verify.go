@@ -12,6 +12,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/server/archive"
+	"paas/server/archive/chunk"
 	"paas/server/control"
 	"paas/services"
 	"paas/store/command"
@@ -33,25 +34,30 @@ func (k *archiveKeeper) testRestoreIfDue(ctx context.Context) error {
 	if !restoreTestDue(k.record(), k.retention(), time.Now()) || len(k.replicator.Summary().Spans) == 0 {
 		return nil
 	}
-	_, err := k.testRestore(ctx)
+	defer k.turns.take(ctx)()
+	_, err := k.testRestore(ctx, nil)
 	return err
 }
 
-// testRestore reads every copy of the newest backup, restores it for a test, and records the result.
-func (k *archiveKeeper) testRestore(ctx context.Context) (result string, err error) {
+// testRestore verifies the copies of the newest backup, restores it for a test, and records the result. report may be nil.
+func (k *archiveKeeper) testRestore(ctx context.Context, report *control.Report) (result string, err error) {
 	r, err := k.choose(time.Time{})
 	if err != nil {
 		return "", err
 	}
 	limited, cancel := context.WithTimeout(ctx, BackupTimeLimit)
 	defer cancel()
-	began, check := time.Now(), r.checkFiles
-	if k.record().Service != nil {
-		check = r.checkDatabase
+	began, verify := time.Now(), k.replicator.Verify
+	if last := k.record().Rehearsal; last != nil && last.Failed && !k.tested.Load() { // its leader knew which packs are damaged
+		verify = k.replicator.VerifyAll
 	}
+	k.tested.Store(true)
 	var proven time.Time
-	damaged := k.replicator.Verify(limited, r.pieces)
-	if result, err = check(limited); err == nil { // with any intact copy
+	damaged := verify(limited, r.pieces)
+	if result, err = r.reporting(report).check(limited); errors.Is(err, errNoTrial) {
+		err = damaged
+	}
+	if err == nil { // with any intact copy
 		proven = r.pieces[0].Time()
 	}
 	err = cmp.Or(damaged, err)
@@ -63,6 +69,19 @@ func (k *archiveKeeper) testRestore(ctx context.Context) (result string, err err
 		Rehearsal: cluster.Rehearsal{At: by.At, Took: time.Since(began), Failed: err != nil,
 			Result: cmp.Or(control.FailureText(err), result)}})
 	return result, cmp.Or(err, unrecorded)
+}
+
+// errNoTrial accompanies the result of a restore test that relies on the checksums alone.
+var errNoTrial = errors.New("the backup was not restored")
+
+func (r *restoration) check(ctx context.Context) (result string, err error) {
+	switch full := r.pieces[0]; {
+	case r.record().Service != nil:
+		return r.checkDatabase(ctx)
+	case full.Chunked && !r.replicator.Cached(ctx, full):
+		return "all of its files exist, and a sample of those in the bucket is intact", errNoTrial
+	}
+	return r.checkFiles(ctx)
 }
 
 func (r *restoration) checkDatabase(ctx context.Context) (string, error) {
@@ -80,6 +99,9 @@ func (r *restoration) checkDatabase(ctx context.Context) (string, error) {
 		return "", err
 	}
 	defer end()
+	if cluster.MissingForRestore(r.spaces(node), r.replicator.ContentBytes(ctx, r.pieces[0])) > 0 && r.pieces[0].Chunked {
+		return fmt.Sprintf("only checksums were tested, because node %s has no room for a trial restore", control.NodeName(st, node)), errNoTrial
+	}
 	return r.load(ctx, node, mesh.Assignment{App: app.Name, Release: release.Version, Image: release.Image})
 }
 
@@ -103,14 +125,15 @@ func (r *restoration) checkFiles(ctx context.Context) (string, error) {
 
 // unrestorable reports whether a restore failed because of the backup itself, so that another attempt would fail too.
 func unrestorable(err error) bool {
-	return exitedWith(err, services.ReplayFailed) || errors.Is(err, archive.ErrNoIntactCopy)
+	return exitedWith(err, services.ReplayFailed) || errors.Is(err, archive.ErrNoIntactCopy) ||
+		errors.Is(err, chunk.ErrUndecodable)
 }
 
 // fallback returns the latest data that can be restored although r cannot; nil if there is none. It tests databases on
 // a node, in containers like a, which has no mount.
 func (r *restoration) fallback(ctx context.Context, node cluster.NodeID, a mesh.Assignment) (*restoration, error) {
 	found, err := r.replicator.Pieces().LastRestorable(r.pieces, func(pieces archive.Pieces) (ok bool, err error) {
-		candidate := &restoration{r.archiveKeeper, pieces, pieces.End()}
+		candidate := &restoration{archiveKeeper: r.archiveKeeper, pieces: pieces, moment: pieces.End()}
 		if r.record().Service == nil {
 			_, err = candidate.checkFiles(ctx)
 		} else {
@@ -124,5 +147,5 @@ func (r *restoration) fallback(ctx context.Context, node cluster.NodeID, a mesh.
 	if found == nil {
 		return nil, err
 	}
-	return &restoration{r.archiveKeeper, found, found.End()}, nil
+	return &restoration{archiveKeeper: r.archiveKeeper, pieces: found, moment: found.End()}, nil
 }

@@ -20,6 +20,8 @@ type Config struct {
 	Peers    *control.Peering
 	OneOffs  *fleet.OneOffs
 	Volumes  *fleet.VolumeReports
+	// Spaces returns the file systems of a node.
+	Spaces func(cluster.NodeID) []cluster.Space
 	// Backups is the directory of this server's backups, and ServerName names that place for users.
 	Backups    archive.Folder
 	ServerName string
@@ -30,7 +32,7 @@ func New(p *control.Plane, c Config) *Manager {
 	run := scripts{Plane: p, sessions: c.Sessions, oneOffs: c.OneOffs}
 	return &Manager{Deployer: c.Deployer, scripts: run, creations: deploy.NewQueue(), archives: &Backups{
 		scripts: run, peers: c.Peers, local: c.Backups, serverName: c.ServerName, volumes: c.Volumes,
-		keepers: map[cluster.ArchiveID]*archiveKeeper{},
+		keepers: map[cluster.ArchiveID]*archiveKeeper{}, spaces: c.Spaces, turns: make(turns, scheduledAtOnce),
 	}}
 }
 
@@ -44,6 +46,7 @@ func (s *Manager) Part() control.Part {
 			{Name: "copies", Run: s.runCopies},
 			{Name: "interrupted restores", Run: s.undoInterrupted},
 			{Name: "backups", Run: a.Run},
+			{Name: "former buckets", Run: a.releaseBuckets},
 			{Name: "restore of volumes", Run: a.refill},
 			{Name: "volumes", Run: a.keepVolumes},
 			offsite.Loop(a.Plane),

@@ -188,7 +188,7 @@ func (a *Backups) transfer(
 	r.Step("Copying %s to %s", from.Name, control.NodeName(st, target.Node))
 	read := func(ctx context.Context, w io.Writer) error {
 		if backup != nil {
-			return backup.write(ctx, w)
+			return backup.reporting(r).write(ctx, w)
 		}
 		if c.Kind == cluster.CopyEmpty {
 			return tar.NewWriter(w).Close()

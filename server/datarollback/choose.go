@@ -150,14 +150,3 @@ func reasonToStay(db candidate, all []candidate, c change, named []cluster.AppNa
 	}
 	return ""
 }
-
-// missingBytes returns the space that a node lacks for sizeBytes of data. It assumes the roomiest file system, because
-// a refusal must be certain, and a restore that fills the disk is discarded.
-func missingBytes(spaces []cluster.Space, sizeBytes int64) int64 {
-	if len(spaces) == 0 {
-		return 0
-	}
-	roomiest := slices.MaxFunc(spaces, func(a, b cluster.Space) int { return cmp.Compare(a.FreeBytes, b.FreeBytes) })
-	const logBytes = 256 << 20
-	return max(0, sizeBytes+sizeBytes/4+logBytes-roomiest.FreeBytes)
-}

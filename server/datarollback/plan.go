@@ -248,7 +248,7 @@ func (p *plan) momentOf(ctx context.Context, db *cluster.App, point cluster.Data
 func (p *plan) checkRoom(v *cluster.Volume) error {
 	size, err := p.config.Databases.RestoreNeeds(p.st, v)
 	p.needs[v.Node] += size
-	if missing := missingBytes(p.config.Spaces(v.Node), p.needs[v.Node]); missing > 0 {
+	if missing := cluster.MissingForRestore(p.config.Spaces(v.Node), p.needs[v.Node]); missing > 0 {
 		return refused().Because("node %s lacks %s of disk space for a second copy of %s", control.NodeName(p.st, v.Node),
 			format.Bytes(missing), v.App).WithHint(cluster.FreeSpaceAdvice)
 	}

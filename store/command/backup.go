@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"paas/cluster"
@@ -48,6 +49,7 @@ func (c SetBackupKey) apply(d *cluster.Draft) (Outcome, error) {
 }
 
 // SetBucket sets the bucket that receives copies of backups; nil means none. It requires an earlier SetBackupKey.
+// The bucket that it replaces becomes a cluster.FormerBucket.
 type SetBucket struct {
 	By
 	Bucket *cluster.Bucket
@@ -69,8 +71,44 @@ func (c SetBucket) apply(d *cluster.Draft) (Outcome, error) {
 		event = cluster.Event{Action: "bucket.set", Text: sentence(d, "bucket.set", c.Bucket.URL)}
 	}
 	d.PutBackupSettings(&cluster.BackupSettings{Key: was.Key, Bucket: c.Bucket, BucketSecret: c.Secret,
-		RestoredAt: was.RestoredAt})
+		RestoredAt: was.RestoredAt, Former: c.formerBuckets(d.State())})
 	c.event(d, event)
+	return Outcome{}, nil
+}
+
+func (c SetBucket) formerBuckets(s *cluster.State) []cluster.FormerBucket {
+	was := s.BackupSettings()
+	former := slices.Clone(was.Former)
+	if was.Bucket != nil && s.Settings().FeatureLevel >= cluster.LevelIncrementalBackups {
+		former = append(former, cluster.FormerBucket{Bucket: *was.Bucket, Secret: was.BucketSecret, Since: c.At})
+	}
+	return withoutBucket(former, cmp.Or(c.Bucket, &cluster.Bucket{}).URL)
+}
+
+func withoutBucket(all []cluster.FormerBucket, url string) (rest []cluster.FormerBucket) {
+	for _, f := range all {
+		if f.Bucket.URL != url {
+			rest = append(rest, f)
+		}
+	}
+	return rest
+}
+
+// ForgetBucket removes the former bucket at URL, with its credentials.
+type ForgetBucket struct {
+	By
+	URL string
+}
+
+func (c ForgetBucket) apply(d *cluster.Draft) (Outcome, error) {
+	next := *cmp.Or(d.State().BackupSettings(), &cluster.BackupSettings{})
+	rest := withoutBucket(next.Former, c.URL)
+	if len(rest) == len(next.Former) {
+		return Outcome{}, errUnchanged
+	}
+	next.Former = rest
+	d.PutBackupSettings(&next)
+	c.event(d, cluster.Event{Action: "bucket.released", Text: sentence(d, "bucket.released", c.URL)})
 	return Outcome{}, nil
 }
 

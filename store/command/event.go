@@ -64,6 +64,7 @@ var sentences = map[string]wordings{
 		4: "the backup of %s passed its restore test: %s"},
 	"backup.restarted": {0: "a wrong clock has dated backups of volume %s in the future; a new series begins with a full backup"},
 	"bucket.removed":   {0: "backups are copied to no bucket any more", 4: "backup bucket removed"},
+	"bucket.released":  {0: "the former backup bucket %s is no longer needed"},
 	"bucket.set":       {0: "backups are copied to %s", 4: "backup bucket set to %s"},
 	"canary.started":   {0: "%s gets %d %% of the requests until %s", 4: "%s gets %d%% of requests until %s"},
 	"catalog.added":    {0: "catalog %s added from %s at commit %.7s"},

@@ -161,6 +161,7 @@ const (
 	typePlaceBuild
 	typeResumeBuild
 	typeCloseBuild
+	typeForgetBucket
 	typesEnd // keep last
 )
 
@@ -343,6 +344,8 @@ var registry = [typesEnd]struct {
 	typePlaceBuild:  {PlaceBuild{}, 5, platformOnly},
 	typeResumeBuild: {ResumeBuild{}, 5, platformOnly},
 	typeCloseBuild:  {CloseBuild{}, 5, platformOnly},
+
+	typeForgetBucket: {ForgetBucket{}, 6, platformOnly},
 }
 
 // commandTypes is the inverse of registry.

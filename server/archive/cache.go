@@ -1,0 +1,136 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+)
+
+// Unlimited is the size of a cache that keeps everything.
+const Unlimited = math.MaxInt64
+
+// CacheShare divides limit among archives of the given sizes. It returns the most that one archive gets: small archives are
+// cached completely, and the large ones share the rest equally.
+func CacheShare(limit int64, sizes []int64) int64 {
+	sorted := slices.Sorted(slices.Values(sizes))
+	for i, size := range sorted {
+		if left := int64(len(sorted) - i); size > limit/left || left == 1 {
+			return limit / left
+		}
+		limit -= size
+	}
+	return limit
+}
+
+func (s *Replicator) cacheBytes() int64 {
+	if s.config.CacheBytes == nil {
+		return Unlimited
+	}
+	return s.config.CacheBytes()
+}
+
+// Bytes returns the size of the whole archive, and of this server's part. It does no I/O.
+func (s *Replicator) Bytes() (total, own int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.bytesAt(allPlaces), s.bytesAt(cmp.Or(s.states[s.config.Name], &placeState{}).bit)
+}
+
+// bytesAt returns the size of all files that are in any of places. The caller holds mu.
+func (s *Replicator) bytesAt(places placeSet) int64 {
+	return s.index.bytes(places) + s.packs.bytes(places)
+}
+
+// Cached reports whether the servers have a full backup, so that reading it downloads nothing.
+func (s *Replicator) Cached(ctx context.Context, p Piece) bool {
+	_, err := s.outlineOf(ctx, p)
+	servers := withRole(s.places(), roleOwn, roleServer)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_, ok := s.index.has(servers, p)
+	return err == nil && ok && s.complete(p, servers)
+}
+
+// drains reports whether a new piece can soon be evicted from this server.
+func (s *Replicator) drains() (drains bool) {
+	for _, at := range s.places() {
+		s.at(at, func() { drains = drains || at.role == roleOffsite && !at.listedAt.IsZero() && at.failure() == nil })
+	}
+	return drains && s.cacheBytes() != Unlimited
+}
+
+// cachePolicy decides which pieces a server does not keep. The zero value keeps all.
+type cachePolicy struct {
+	offsite placeSet
+	// until is the time of the newest piece that does not fit.
+	until int64
+	// newestLog has the position from which the log continues, even if the next leader cannot reach the bucket.
+	newestLog Piece
+}
+
+// omits reports whether a piece that is in places does not belong on a server. Manifests are small, and always do.
+func (c cachePolicy) omits(p Piece, places placeSet) bool {
+	return places&c.offsite != 0 && p.Until <= c.until && !p.Chunked && p != c.newestLog
+}
+
+// policyFor returns the policy of a place. A server keeps the newest files, and all that are not off-site.
+func (s *Replicator) policyFor(at place) cachePolicy {
+	offsite := withRole(s.places(), roleOffsite)
+	if offsite == 0 || at.role >= roleOffsite {
+		return cachePolicy{}
+	}
+	room := s.cacheBytes()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.bytesAt(allPlaces) <= room {
+		return cachePolicy{}
+	}
+	pieces, packs := s.index.all(), s.packs.all()
+	for i, j := len(pieces)-1, len(packs)-1; i >= 0 || j >= 0; {
+		var until int64
+		if j < 0 || i >= 0 && pieces[i].Until > packs[j].Until {
+			until, room, i = pieces[i].Until, room-s.index.holdings[i].size, i-1
+		} else {
+			until, room, j = packs[j].Until, room-s.packs.holdings[j].size, j-1
+		}
+		if room < 0 {
+			return cachePolicy{offsite, until, s.index.summarize().Log}
+		}
+	}
+	return cachePolicy{}
+}
+
+// Evict deletes the servers' copies that exceed their cache. It does nothing while the Offsite place fails.
+func (s *Replicator) Evict(ctx context.Context) error {
+	if !s.drains() {
+		return nil
+	}
+	return s.everywhere(func(at place) error {
+		policy := s.policyFor(at)
+		if policy.offsite == 0 {
+			return nil
+		}
+		var surplus Pieces
+		evictable := func(p Piece, places placeSet) bool { return places&at.bit != 0 && policy.omits(p, places) }
+		s.at(at, func() {
+			surplus = append(s.packs.newest(replicatePieces, evictable), s.index.newest(replicatePieces, evictable)...)
+		})
+		for _, p := range surplus {
+			if !s.isOffsite(p) { // that copy was found to be damaged meanwhile, or the bucket was replaced
+				continue
+			}
+			if err := s.removeFrom(ctx, at, p); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (s *Replicator) isOffsite(p Piece) bool {
+	return slices.ContainsFunc(s.places(), func(at place) bool {
+		_, ok := s.has(at, p)
+		return ok && at.role == roleOffsite
+	})
+}
