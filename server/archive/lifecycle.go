@@ -17,43 +17,58 @@ const (
 	abandonedAfter = 24 * time.Hour
 )
 
-// Warnings names the lifecycle rules without which the bucket keeps data that paas has deleted or abandoned. paas
-// deletes no versions itself, because they protect the backups against a stolen key. Checks that the key or the
-// service does not allow are skipped.
+// Warnings names the lifecycle rules without which the bucket keeps data that paas has deleted or abandoned, and any that
+// takes away packs. paas deletes no versions itself, because they protect the backups against a stolen key. Checks that
+// the key or the service does not allow are skipped.
 func (b *Bucket) Warnings(ctx context.Context) (all []string) {
 	ctx, cancel := context.WithTimeout(ctx, warningsTimeout)
 	defer cancel()
-	expires, aborts, known := b.lifecycleRules(ctx)
-	if !expires && b.keepsVersions(ctx) {
+	rules := b.lifecycleRules(ctx)
+	if rules.removesCurrent {
+		all = append(all, "a lifecycle rule of the bucket deletes or archives objects by their age, which damages backups because "+
+			"new ones need old objects: remove its Expiration or Transition")
+	}
+	if !rules.expires && b.keepsVersions(ctx) {
 		text := "the bucket is versioned, so deleted backups still use storage: add a lifecycle rule that expires " +
 			"noncurrent versions (NoncurrentVersionExpiration)"
-		if !known {
+		if !rules.known {
 			text += ", unless it has one; this key cannot read the rules"
 		}
 		all = append(all, text)
 	}
-	if !aborts && b.hasAbandonedUploads(ctx) {
+	if !rules.aborts && b.hasAbandonedUploads(ctx) {
 		all = append(all, "the bucket holds parts of interrupted uploads: add a lifecycle rule that removes them "+
 			"(AbortIncompleteMultipartUpload)")
 	}
 	return all
 }
 
-// lifecycleRules reports whether rules for all of the backups expire old versions and abort uploads.
-func (b *Bucket) lifecycleRules(ctx context.Context) (expires, aborts, known bool) {
+// lifecycleEffects describes the rules that apply to all of the backups.
+type lifecycleEffects struct {
+	known bool
+	// expires is for old versions, and aborts for unfinished uploads.
+	expires, aborts bool
+	// removesCurrent is set if old objects are deleted, or moved to storage that cannot be read immediately.
+	removesCurrent bool
+}
+
+func (b *Bucket) lifecycleRules(ctx context.Context) lifecycleEffects {
 	config, err := b.client.GetBucketLifecycle(ctx, b.name)
 	if err != nil {
-		return false, false, minio.ToErrorResponse(err).StatusCode == http.StatusNotFound
+		return lifecycleEffects{known: minio.ToErrorResponse(err).StatusCode == http.StatusNotFound}
 	}
+	e := lifecycleEffects{known: true}
 	for _, r := range config.Rules {
 		prefix := r.Prefix + r.RuleFilter.Prefix + r.RuleFilter.And.Prefix // at most one is set
 		if r.Status == "Enabled" && strings.HasPrefix(b.folder+"/", prefix) && r.RuleFilter.Tag.IsEmpty() &&
 			len(r.RuleFilter.And.Tags) == 0 {
-			expires = expires || r.NoncurrentVersionExpiration.NoncurrentDays > 0
-			aborts = aborts || r.AbortIncompleteMultipartUpload.DaysAfterInitiation > 0
+			e.expires = e.expires || r.NoncurrentVersionExpiration.NoncurrentDays > 0
+			e.aborts = e.aborts || r.AbortIncompleteMultipartUpload.DaysAfterInitiation > 0
+			e.removesCurrent = e.removesCurrent || r.Expiration.Days > 0 || r.Transition.StorageClass == "GLACIER" ||
+				r.Transition.StorageClass == "DEEP_ARCHIVE"
 		}
 	}
-	return expires, aborts, true
+	return e
 }
 
 // keepsVersions reports whether versioning is on, or the object that Probe deleted has left a version.

@@ -20,6 +20,7 @@ func TestMissingLifecycleRulesAreNamed(t *testing.T) {
 			"<NoncurrentVersionExpiration><NoncurrentDays>7</NoncurrentDays></NoncurrentVersionExpiration>" +
 			"<AbortIncompleteMultipartUpload><DaysAfterInitiation>1</DaysAfterInitiation></AbortIncompleteMultipartUpload>" +
 			"</Rule></LifecycleConfiguration>"
+		byAge = "<LifecycleConfiguration><Rule><Status>Enabled</Status><Expiration><Days>30</Days></Expiration></Rule></LifecycleConfiguration>"
 	)
 	for name, c := range map[string]struct {
 		allowed map[string]string // responses by subresource
@@ -30,6 +31,7 @@ func TestMissingLifecycleRulesAreNamed(t *testing.T) {
 		"rules for the folder":    {map[string]string{"versioning": versioned, "uploads": upload, "lifecycle": fmt.Sprintf(rule, "paas/")}, ""},
 		"rules for another":       {map[string]string{"versioning": versioned, "lifecycle": fmt.Sprintf(rule, "logs/")}, "NoncurrentVersionExpiration"},
 		"only the probe's marker": {map[string]string{"versions": marker}, "cannot read the rules"},
+		"expiry by age":           {map[string]string{"lifecycle": byAge}, "damages backups"},
 		"an interrupted upload":   {map[string]string{"uploads": upload}, "AbortIncompleteMultipartUpload"},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
