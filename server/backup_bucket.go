@@ -3,7 +3,6 @@ package server
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -15,7 +14,6 @@ import (
 	"paas/identity"
 	"paas/server/archive"
 	"paas/server/backupfile"
-	"paas/server/control"
 	"paas/server/databases"
 	"paas/server/outgoing"
 	"paas/server/statebackup"
@@ -62,31 +60,12 @@ func (s BucketSource) open(ctx context.Context) (*archive.Bucket, statebackup.Re
 		return nil, statebackup.Repository{}, nil, err
 	}
 	repository := statebackup.Repository{Storage: bucket, Key: cluster.Redacted(strings.TrimSpace(s.Passphrase.Reveal()))}
-	all, foreign, err := repository.List(ctx)
-	switch {
-	case err != nil:
-		err = unreadableBucket(err)
-	case len(all) > 0:
-		return bucket, repository, all, nil
-	case foreign:
-		err = cluster.Invalid("passphrase", "the passphrase does not decrypt any backup in the bucket").
-			Because("it is mistyped, or belongs to another cluster").
-			WithHint("use the key that this command printed on the cluster: paas backup storage key\n" +
-				"it starts with AGE-SECRET-KEY-")
-	default:
-		err = cluster.NotFound("backup", "the bucket has no cluster backup").Because("%s has no cluster-… directory", s.Bucket.URL).
-			WithHint("use the cluster's bucket URL, including its prefix, or restore a file: paas backup restore FILE --data DIR")
+	all, err := repository.Require(ctx)
+	if err != nil {
+		bucket.Close()
+		return nil, repository, nil, err
 	}
-	bucket.Close()
-	return nil, repository, nil, err
-}
-
-func unreadableBucket(err error) error {
-	if _, ok := errors.AsType[*cluster.Error](err); ok || err == nil {
-		return err
-	}
-	return cluster.Errorf(cluster.KindUnavailable, "bucket", "the bucket cannot be read").Because("%s", control.FailureText(err)).
-		WithHint("check the URL, key ID and secret; if a file is corrupt, choose an older backup with --backup ID").Wrap(err)
+	return bucket, repository, all, nil
 }
 
 // ListBucket returns the scheduled backups in a bucket, the oldest first. It needs no server.
@@ -149,7 +128,7 @@ func (s BucketSource) read(ctx context.Context, change stateChange, take backupT
 	}
 	contents, err := repository.Open(ctx, found.Backup)
 	if err != nil {
-		return nil, unreadableBucket(err)
+		return nil, statebackup.Unreadable(err)
 	}
 	file := bytes.NewReader(contents.State)
 	head, err := backupfile.ReadHead(file)
@@ -161,21 +140,21 @@ func (s BucketSource) read(ctx context.Context, change stateChange, take backupT
 		return nil, err
 	}
 	if s.Backup == "" {
-		if err := checkOriginalStopped(ctx, st, repository, found.Backup, all); err != nil {
+		if err := repository.CheckOriginalStopped(ctx, st, found.Backup, all); err != nil {
 			return nil, err
 		}
 	}
 	if st, found.Warnings, err = withLatestArchives(ctx, st, bucket, repository.Key, all); err != nil {
-		return nil, unreadableBucket(err)
+		return nil, statebackup.Unreadable(err)
 	}
 	if found.Volumes, err = volumesIn(ctx, repository, databases.WithInheritedArchives(st, time.Now(), 0), st); err != nil {
-		return nil, unreadableBucket(err)
+		return nil, statebackup.Unreadable(err)
 	}
 	if st, err = change(st, head, found.Volumes); err != nil {
 		return nil, err
 	}
 	found.Verified, err = asBackupFile(ctx, head, st, func(ctx context.Context, w io.Writer) error {
-		return unreadableBucket(writeParts(ctx, contents, backupfile.PartWriter{Writer: w}))
+		return statebackup.Unreadable(writeParts(ctx, contents, backupfile.PartWriter{Writer: w}))
 	}, take)
 	return found, err
 }
@@ -209,7 +188,7 @@ func volumesIn(ctx context.Context, repository statebackup.Repository, restored,
 		}
 		found := RestoredVolume{App: v.App, Name: v.Name}
 		for _, point := range databases.RecoveryPoints(restored, v) {
-			pieces, err := piecesOf(ctx, repository, point.Archive)
+			pieces, err := repository.PiecesOf(ctx, point.Archive)
 			if err != nil {
 				return nil, err
 			}

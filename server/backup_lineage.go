@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"paas/cluster"
 	"paas/cluster/format"
@@ -70,33 +69,4 @@ func withLatestArchives(
 		warnings = append(warnings, text)
 	}
 	return followed, warnings, nil
-}
-
-// checkOriginalStopped refuses to guess between a restored cluster and an original that kept writing data. st is the state
-// of newest. The original may have made no backup of its own state since, so statebackup.Choose cannot see that.
-func checkOriginalStopped(
-	ctx context.Context, st *cluster.State, repository statebackup.Repository, newest statebackup.Backup, all []statebackup.Backup,
-) error {
-	var until time.Time
-	for x := range st.Archives() {
-		if x.Inherited == nil || x.Inherited.Volume == "" || x.Successor != "" { // the dates before a successor are wrong
-			continue
-		}
-		pieces, err := piecesOf(ctx, repository, x.ID)
-		if err != nil {
-			return unreadableBucket(err)
-		}
-		if last := pieces.LastUntil(time.Now()); last.After(until) {
-			until = last
-		}
-	}
-	return statebackup.CheckOriginal(all, newest, until)
-}
-
-func piecesOf(ctx context.Context, repository statebackup.Repository, id cluster.ArchiveID) (archive.Pieces, error) {
-	vault, err := archive.NewVault(repository.Storage, id, repository.Key)
-	if err != nil {
-		return nil, err
-	}
-	return vault.List(ctx)
 }

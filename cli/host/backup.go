@@ -52,6 +52,7 @@ func BackupVerb() *command.Verb {
 					"URL restores and starts in one step.",
 				Examples: []string{"paas backup restore state.backup --data /var/lib/paas",
 					"paas backup restore https://s3.example.com/backups --key-id AKIAEXAMPLE --data /var/lib/paas"}},
+			extractVerb(),
 			storage.BackupStorageVerb(),
 		}}
 }

@@ -75,7 +75,7 @@ func exportVolume(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	download := func(to io.Writer) error {
-		err := source(&progressWriter{to: to, out: in.Out, reported: time.Now()})
+		err := source(io.MultiWriter(to, DownloadMeter(in.Out, 0)))
 		if e, ok := errors.AsType[*cluster.Error](err); ok && e.Code == "broken" {
 			return cluster.Errorf(e.Kind, e.Code, "the export of volume %s is incomplete", volume).
 				Because("the server ended the download early, or the connection was lost").
@@ -89,7 +89,7 @@ func exportVolume(ctx context.Context, in *command.Invocation) error {
 		}
 		return download(in.Out.Out)
 	}
-	size, err := saveNewFile(name, download)
+	size, err := SaveNewFile(name, download)
 	if err != nil {
 		return err
 	}
@@ -110,8 +110,8 @@ func exportSource(ctx context.Context, in *command.Invocation, volume cluster.Vo
 	return func(to io.Writer) error { return in.Client.DownloadBackup(ctx, in.App, volume, backup, to) }, err
 }
 
-// saveNewFile creates a file when write has succeeded, and returns its size.
-func saveNewFile(name string, write func(io.Writer) error) (int64, error) {
+// SaveNewFile creates a file when write has succeeded, and returns its size.
+func SaveNewFile(name string, write func(io.Writer) error) (int64, error) {
 	if err := command.ValidatePath("file", name); err != nil {
 		return 0, err
 	}
@@ -140,19 +140,13 @@ func saveNewFile(name string, write func(io.Writer) error) (int64, error) {
 	return size, nil
 }
 
-// progressWriter prints every 5 seconds how much was written.
-type progressWriter struct {
-	to       io.Writer
-	out      *display.Output
-	written  int64
-	reported time.Time
-}
-
-func (w *progressWriter) Write(p []byte) (int, error) {
-	n, err := w.to.Write(p)
-	if w.written += int64(n); time.Since(w.reported) >= 5*time.Second && !w.out.Quiet {
-		w.reported = time.Now()
-		fmt.Fprintf(w.out.Err, "%s received\n", format.Bytes(w.written))
-	}
-	return n, err
+// DownloadMeter returns a Meter that prints its progress every 5 seconds. A total of 0 means that it is unknown.
+func DownloadMeter(out *display.Output, totalBytes int64) *api.Meter {
+	printed := time.Now()
+	return api.NewMeter(totalBytes, func(p api.Progress) {
+		if time.Since(printed) >= 5*time.Second && !out.Quiet {
+			printed = time.Now()
+			fmt.Fprintf(out.Err, "received %s\n", p.Text)
+		}
+	})
 }

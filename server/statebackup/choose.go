@@ -59,8 +59,8 @@ func Choose(all []Backup, id string) (Backup, error) {
 	return newest, nil
 }
 
-// CheckOriginal returns the refusal of Choose if newest is of a restored cluster whose original wrote data until a later time.
-func CheckOriginal(all []Backup, newest Backup, until time.Time) error {
+// checkOriginal returns the refusal of Choose if newest is of a restored cluster whose original wrote data until a later time.
+func checkOriginal(all []Backup, newest Backup, until time.Time) error {
 	if !until.After(newest.RestoredAt) || newest.At.Sub(until) >= 2*Every {
 		return nil
 	}
