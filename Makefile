@@ -1,5 +1,5 @@
 # paas: make up, make test. Everything else is for those who change it; "make help" lists it.
-.PHONY: build install release vagrant-test man up down purge help test test-full test-rest slow-tests model dashboard-test unit simulate quick env stress race acme interop docker-test languages generators e2e delivery terraform ansible templates faults soak vm check bench-build bench-push bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-scale bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
+.PHONY: build install release vagrant-test man up down purge help test test-full test-rest slow-tests model dashboard-test unit simulate quick env stress race acme interop docker-test languages generators e2e delivery terraform ansible templates faults soak vm check bench-backup bench-build bench-push bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-scale bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 export CGO_ENABLED = 0
@@ -260,6 +260,11 @@ bench-deploy: build ## what people wait for and what an idle host costs, beside 
 bench-build: build ## builds beside docker build and the languages' own tools; needs micromamba
 	@scripts/images all newnode pytools
 	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker,bench -count=1 -timeout 20m -run BenchBuild -v ./scripts/languages
+
+BACKUPS ?= .
+bench-backup: build ## backups and restores of volumes beside restic, and a week of Postgres; BACKUPS=Volumes/3GB selects one; needs root and restic
+	@scripts/images postgres
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 40m -run 'BenchBackup$(BACKUPS)' -v ./scripts/e2e
 
 APPS ?= .
 bench-push: build ## git push to live for Node and Python, beside docker build and run; APPS=PATTERN selects some; needs micromamba
