@@ -129,6 +129,7 @@ func checkReleasedDataBackups(t *testing.T, host *trust, l layout, st *cluster.S
 			!strings.Contains(data.String(), want[a.App]) {
 			t.Errorf("the backups of %s hold %.200q, %v", a.App, data.String(), err)
 		}
+		checkMixedArchive(t, replicator, data.String())
 		delete(want, a.App)
 	}
 	if len(want) > 0 {
