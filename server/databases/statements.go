@@ -38,7 +38,7 @@ func (s *Manager) endAbandoned(ctx context.Context, name cluster.AppName) {
 
 // Blockers describes the sessions that keep a statement waiting for a lock in the databases that an app is linked to. The
 // keys identify the sessions. A description has no part of a statement, whose values may be secret. A database that does
-// not respond is left out.
+// not respond has an entry that says so.
 func (s *Manager) Blockers(ctx context.Context, name cluster.AppName) map[string]string {
 	app := s.Store.State().LookupApp(name)
 	if app == nil {
@@ -46,12 +46,19 @@ func (s *Manager) Blockers(ctx context.Context, name cluster.AppName) map[string
 	}
 	found := map[string]string{}
 	for _, link := range app.Links {
+		if _, recipe, err := serviceIn(s.Store.State(), link.To); err != nil || !recipe.Has(services.Blockers) {
+			continue
+		}
 		limited, cancel := context.WithTimeout(ctx, measureEvery)
 		out := logline.Tail{MaxBytes: maxTailBytes}
 		_, err := s.scripts.inPrimary(limited, link.To, script{name: services.Blockers, out: &out})
 		cancel()
-		if err != nil {
-			continue // the link may lead to an app, and a database that is down has its own alerts
+		if ctx.Err() != nil {
+			break
+		}
+		if err != nil { // its text may come from the database, in which the log's readers need have no role
+			found[string(link.To)] = fmt.Sprintf("%s does not respond, so it is unknown whether a statement waits for a lock there", link.To)
+			continue
 		}
 		for line := range strings.Lines(out.String()) {
 			if session, text := describeBlocker(link.To, line); text != "" {
