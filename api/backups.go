@@ -101,6 +101,8 @@ type BackupStorageInfo struct {
 	Bucket *cluster.Bucket `json:"bucket,omitempty"`
 	// State is nil until the leader has listed the bucket.
 	State *StateBackup `json:"state,omitempty"`
+	// RestoreTest is set if the cluster was restored as a test, and only reads the bucket.
+	RestoreTest bool `json:"restore_test,omitempty"`
 	// Warnings name the lifecycle rules that the bucket lacks.
 	Warnings []string `json:"warnings,omitempty"`
 }

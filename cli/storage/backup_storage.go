@@ -50,8 +50,13 @@ func showBackupStorage(ctx context.Context, in *command.Invocation) error {
 			o.Next("paas backup storage set https://HOST/BUCKET --key-id ID")
 			return
 		}
-		o.Fields([][2]string{{"Bucket", storage.Bucket.URL}, {"Key", storage.Bucket.KeyID},
-			{"State", newestStateBackup(storage.State)}})
+		fields := [][2]string{{"Bucket", storage.Bucket.URL}, {"Key", storage.Bucket.KeyID}}
+		if storage.RestoreTest {
+			o.Fields(append(fields, [2]string{"State", "not backed up: this cluster is a restore test"}))
+			o.Notef("A restore test only reads the bucket. For a production cluster, restore again without --test.\n")
+			return
+		}
+		o.Fields(append(fields, [2]string{"State", newestStateBackup(storage.State)}))
 		if storage.State != nil && storage.State.Failure != "" {
 			o.Warnf("the last backup of the cluster state failed: %s", storage.State.Failure)
 		}

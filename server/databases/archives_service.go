@@ -128,7 +128,7 @@ func (a *Backups) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, er
 		return nil, err
 	}
 	settings := cmp.Or(st.BackupSettings(), &cluster.BackupSettings{})
-	info := &api.BackupStorageInfo{Bucket: settings.Bucket, State: a.state.Load()}
+	info := &api.BackupStorageInfo{Bucket: settings.Bucket, State: a.state.Load(), RestoreTest: settings.Test}
 	if settings.Bucket != nil {
 		if bucket := a.BucketFor(settings); bucket != nil {
 			info.Warnings = bucket.Warnings(ctx)
