@@ -64,6 +64,9 @@ func (k *archiveKeeper) testRestore(ctx context.Context, report *control.Report)
 	if ctx.Err() != nil { // not a fault of the backup
 		return "", ctx.Err()
 	}
+	if e, ok := errors.AsType[*cluster.Error](err); ok && e.Kind == cluster.KindUnavailable && e.Code == "node" {
+		return "", err // the test has not begun, and stays due; a new leader has no connected node at first
+	}
 	by := k.By(ctx)
 	_, unrecorded := k.Store.Propose(ctx, command.NoteRehearsal{By: by, ID: k.id, Backup: proven,
 		Rehearsal: cluster.Rehearsal{At: by.At, Took: time.Since(began), Failed: err != nil,
