@@ -52,7 +52,7 @@ func TestABucketTurnsOnTheBackupsThatNobodyTurnedOff(t *testing.T) {
 				Node: "a", Process: "web", Written: true})
 		}
 		d.PutVolume(cluster.Volume{ID: "vol-9", App: "blog", Name: "detached", Node: "a", Written: true})
-		d.PutArchive(cluster.Archive{ID: "x", App: "blog", Volume: "recovering", EndedAt: time.Now(),
+		d.PutArchive(cluster.Archive{ID: "x", App: "blog", Volume: "recovering", CreatedAt: time.Now(), EndedAt: time.Now(),
 			Inherited: &cluster.Inheritance{Volume: "vol-5"}})
 	})
 	keep("manual", command.KeepArchive{Default: true})

@@ -234,11 +234,17 @@ func (c RemoveArchive) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// endArchives ends the archive of a volume, or all archives of the app if volume is "".
+// endArchives ends the archive of a volume, or all archives of the app if volume is "". Inherited archives lose their volume,
+// so that the next one of that name neither waits for their data nor gets it in a recovery.
 func endArchives(b By, d *cluster.Draft, app cluster.AppName, volume cluster.VolumeName) {
 	for found := range d.State().Archives() {
-		if a := *found; a.App == app && a.EndedAt.IsZero() && (volume == "" || a.Volume == volume) {
+		switch a := *found; {
+		case a.App != app || volume != "" && a.Volume != volume:
+		case a.EndedAt.IsZero():
 			a.EndedAt, a.Scheduled = b.At, false
+			d.PutArchive(a)
+		case a.Inherited != nil && d.State().Settings().FeatureLevel >= cluster.LevelOrigins:
+			a.Inherited = &cluster.Inheritance{}
 			d.PutArchive(a)
 		}
 	}

@@ -221,10 +221,12 @@ func (c AcceptVolumeLoss) apply(d *cluster.Draft) (Outcome, error) {
 		app.Pair.Seeded = false
 		d.PutApp(app)
 	}
-	endArchives(c.By, d, c.App, v.Name)
+	archive := s.ArchiveOf(c.App, v.Name)
+	if archive != nil { // a recovery that has not ended gives the volume its next archive itself
+		endArchives(c.By, d, c.App, v.Name)
+	}
 	c.event(d, cluster.Event{Action: "volume.lost", App: c.App, Target: string(v.Name),
 		Text: fmt.Sprintf("the loss of volume %s (%s) was accepted; it starts empty", v.Name, lost.ID)})
-	archive := s.ArchiveOf(c.App, v.Name)
 	if archive != nil && (archive.Scheduled || !archive.Undecided && s.Settings().FeatureLevel >= cluster.LevelBackupDefaults) {
 		return KeepArchive{By: c.By, ID: c.Archive, App: c.App, Volume: v.Name, Scheduled: archive.Scheduled}.apply(d)
 	}
