@@ -103,6 +103,8 @@ func finishInPlace(b By, d *cluster.Draft, v *cluster.Volume) error {
 		next.ID, next.CreatedAt, next.Rehearsal, next.VerifiedAt = archiveIDOf(v.Copy), b.At, nil, time.Time{}
 		if next.Origin = originOf(d.State(), v); d.State().Settings().FeatureLevel >= cluster.LevelOrigins {
 			ended.KeptIn = old.ID
+			// No backup has imported data yet. As after any other write, the latest one is the best until the next.
+			next.Origin = cmp.Or(next.Origin, &cluster.BackupPoint{Archive: found.ID})
 		}
 		d.PutArchive(ended)
 		d.PutArchive(next)
