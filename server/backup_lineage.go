@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"paas/cluster"
 	"paas/cluster/format"
@@ -12,16 +13,17 @@ import (
 	"paas/server/statebackup"
 )
 
-// describeArchives gives each archive of the cluster its description in the bucket, once in a leader's term.
+// describeArchives gives each archive of the cluster its description in the bucket, once in a leader's term, and again
+// when its volume moves.
 func describeArchives(ctx context.Context, st *cluster.State, bucket *archive.Bucket, key cluster.Redacted, p *stateProgress) error {
 	for _, d := range lineage.Describe(st) {
-		if p.described[d.ID] {
+		if source, done := p.described[d.ID]; done && source == d.Source.ID {
 			continue
 		}
 		if err := bucket.Describe(ctx, key, d); err != nil {
 			return err
 		}
-		p.described[d.ID] = true
+		p.described[d.ID] = d.Source.ID
 	}
 	return nil
 }
@@ -52,11 +54,10 @@ func withLatestArchives(
 		}
 	}
 	followed, elsewhere := lineage.Follow(st, described)
-	for x := range followed.Archives() {
-		if st.Archive(x.ID) == nil && x.EndedAt.IsZero() {
-			warnings = append(warnings, fmt.Sprintf("the data of volume %s of %s was replaced after this backup of the state; if its "+
-				"node has survived, paas uses the data from before that, so restore the latest state instead", x.Volume, x.App))
-		}
+	followed, refilled := lineage.FollowVolumes(st, followed, described, time.Now().UTC())
+	for _, v := range refilled {
+		warnings = append(warnings, fmt.Sprintf("volume %s of %s was replaced after this backup of the state, and gets its data from "+
+			"the bucket; to use the data on a surviving node, restore the latest state instead", v.Name, v.App))
 	}
 	for _, d := range elsewhere {
 		text := fmt.Sprintf("the cluster restored at %s has other data for volume %s of %s", format.Second(d.Cluster), d.Volume, d.App)

@@ -51,7 +51,7 @@ type stateProgress struct {
 	fork             time.Time          // the last restore of another cluster from these backups
 	listedAt, pruned time.Time
 	failures         int
-	described        map[cluster.ArchiveID]bool
+	described        map[cluster.ArchiveID]cluster.VolumeID
 }
 
 // Run makes backups whenever they are due, until ctx ends.
@@ -61,7 +61,7 @@ func (s *stateBackups) Run(ctx context.Context) error {
 	for {
 		st, began := s.Store.State(), time.Now()
 		if settings := st.BackupSettings(); settings != p.settings {
-			p = stateProgress{settings: settings, described: map[cluster.ArchiveID]bool{}}
+			p = stateProgress{settings: settings, described: map[cluster.ArchiveID]cluster.VolumeID{}}
 			s.archives.ReportStateBackup(nil)
 		}
 		var made bool

@@ -37,6 +37,16 @@ type Description struct {
 	Predecessor cluster.ArchiveID `json:"predecessor,omitempty"`
 	// Origin is as in cluster.Archive.
 	Origin *cluster.BackupPoint `json:"origin,omitempty"`
+	// Source is the volume that the archive backs up in the state with Index. It is zero if a recovery cannot use it.
+	Source SourceVolume `json:"source,omitzero"`
+	Index  uint64       `json:"index,omitempty"`
+}
+
+// SourceVolume has the fields of a cluster.Volume by which a node finds its data.
+type SourceVolume struct {
+	ID        cluster.VolumeID `json:"id"`
+	CreatedAt time.Time        `json:"created_at"`
+	Node      cluster.NodeID   `json:"node"`
 }
 
 // Describe stores the description of an archive.

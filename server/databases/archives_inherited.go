@@ -2,7 +2,6 @@ package databases
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -105,9 +104,7 @@ func emptyCache(d *cluster.Draft, app cluster.App, v cluster.Volume, now time.Ti
 	delete(app.Formation, app.Service.Standby())
 	d.PutApp(app)
 	d.RemoveVolume(&v)
-	const unused = 1_000_000_000 // IDs that neither the original cluster nor another restore has reached
-	d.SkipSequence(d.State().Sequence() + unused + uint64(now.UnixMilli())%unused)
-	v.ID, v.CreatedAt = cluster.VolumeID(fmt.Sprintf("vol-%d", d.NextSequence())), now
+	v.ID, v.CreatedAt = command.UnusedVolumeID(d, now), now
 	v.Node, v.Written = "", false
 	d.PutVolume(v)
 }

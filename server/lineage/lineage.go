@@ -19,7 +19,8 @@ func Describe(st *cluster.State) (all []archive.Description) {
 	for x := range st.Archives() {
 		if x.Inherited == nil {
 			all = append(all, archive.Description{ID: x.ID, App: x.App, Volume: x.Volume, CreatedAt: x.CreatedAt,
-				Cluster: st.BackupSettings().RestoredAt, Predecessor: predecessor(x, ended[volumeOf(x)]), Origin: x.Origin})
+				Cluster: st.BackupSettings().RestoredAt, Predecessor: predecessor(x, ended[volumeOf(x)]), Origin: x.Origin,
+				Source: sourceOf(st, x), Index: st.Index()})
 		}
 	}
 	return all

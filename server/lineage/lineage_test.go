@@ -64,3 +64,37 @@ func TestFollowContinuesARecoveryThatHadNotEnded(t *testing.T) {
 		t.Errorf("the chain ends at %+v", last)
 	}
 }
+
+func TestFollowVolumesNeverKeepsAReplacedVolume(t *testing.T) {
+	source := archive.SourceVolume{ID: "vol-9", CreatedAt: at(2), Node: "other"}
+	restored := archive.Description{ID: "b", Predecessor: "a", CreatedAt: at(2), Origin: &cluster.BackupPoint{Archive: "a"}, Index: 9}
+	named := restored
+	named.Source = source
+	for name, c := range map[string]struct {
+		last archive.Description
+		pair *cluster.Pair
+		want cluster.VolumeID // "" for one that is refilled
+	}{
+		"a later move":             {archive.Description{ID: "a", Source: source, Index: 9}, nil, "vol-9"},
+		"an outdated description":  {archive.Description{ID: "a", Source: source, Index: 4}, nil, "vol-1"},
+		"a failover":               {archive.Description{ID: "a", Index: 9}, &cluster.Pair{}, "vol-1"},
+		"a restore":                {named, nil, "vol-9"},
+		"an unknown replacement":   {restored, nil, ""},
+		"a restore with a standby": {named, &cluster.Pair{}, ""},
+	} {
+		d, service := stateOf(time.Time{}, cluster.Archive{ID: "a", CreatedAt: at(1)}).Draft(5), &cluster.Service{Kind: "postgres"}
+		d.PutApp(cluster.App{Name: "blog", Service: service, Pair: c.pair})
+		d.PutVolume(cluster.Volume{ID: "vol-1", App: "blog", Name: "data", Process: "web", Path: "/data", Written: true})
+		d.PutVolume(cluster.Volume{ID: "vol-2", App: "blog", Name: service.StandbyVolume(), Written: true})
+		backup, described := d.State(), []archive.Description{c.last}
+		st, _ := Follow(backup, described)
+		st, refilled := FollowVolumes(backup, st, described, at(3))
+		v, _ := st.Volume("blog", "data")
+		if c.want == "" && (len(refilled) != 1 || v.ID == "vol-1" || v.ID == "vol-9") || c.want != "" && v.ID != c.want || !v.Attached() {
+			t.Errorf("%s: the volume is %+v, and %d are refilled", name, v, len(refilled))
+		}
+		if disowned := st.VolumeByID("blog", "vol-2") == nil; disowned != (c.pair != nil && c.want == "") {
+			t.Errorf("%s: the standby's volume is disowned: %t", name, disowned)
+		}
+	}
+}

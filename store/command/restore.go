@@ -14,6 +14,26 @@ func Restore(s *cluster.State, node cluster.NodeID) *cluster.State {
 	return withNewSequence(withoutUpgrade(withoutCopies(withUnconfirmedPairs(withoutServers(withoutRuns(s), node)))), node)
 }
 
+// ReplaceVolume puts next in the place of old, in the draft of a restored state. The data of old becomes an orphan.
+func ReplaceVolume(d *cluster.Draft, old *cluster.Volume, next cluster.Volume) {
+	if known := d.State().VolumeByID(next.App, next.ID); known != nil { // the backup was made during the copy, or before an undo
+		dropHolders(d, known)
+		d.RemoveVolume(known)
+		resumeVolume(By{Actor: "paas", At: known.CreatedAt}, d, known)
+	}
+	dropHolders(d, old)
+	d.RemoveVolume(old)
+	d.PutVolume(next)
+	succeedVolume(d, old, next.ID)
+}
+
+// UnusedVolumeID returns an ID that neither the original of a restored state nor another restore has reached.
+func UnusedVolumeID(d *cluster.Draft, now time.Time) cluster.VolumeID {
+	const unused = 1_000_000_000
+	d.SkipSequence(d.State().Sequence() + unused + uint64(now.UnixMilli())%unused)
+	return nextVolumeID(d)
+}
+
 // withoutRuns stops all runs, and makes jobs continue with their next due time. Anything earlier may have run since the
 // backup.
 func withoutRuns(s *cluster.State) *cluster.State {
