@@ -10,6 +10,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/archive"
@@ -32,6 +33,9 @@ type BucketSource struct {
 	Wait time.Duration
 	// Test restores a cluster that writes nothing to the bucket, and starts no background work.
 	Test bool
+
+	// dial replaces the network to the bucket in tests.
+	dial mesh.DialFunc
 }
 
 // BucketBackup describes a backup in a bucket, and the effect of restoring it on each volume.
@@ -55,7 +59,7 @@ type RestoredVolume struct {
 
 // open returns the bucket, which the caller closes, and its backups. There is at least one.
 func (s BucketSource) open(ctx context.Context) (*archive.Bucket, statebackup.Repository, []statebackup.Backup, error) {
-	bucket, err := archive.NewBucket(s.Bucket, s.Secret, outgoing.Guard{Inside: true})
+	bucket, err := archive.NewBucket(s.Bucket, s.Secret, outgoing.Guard{Inside: true, Dial: s.dial})
 	if err != nil {
 		return nil, statebackup.Repository{}, nil, err
 	}

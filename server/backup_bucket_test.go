@@ -25,7 +25,12 @@ func (h *host) useBucket(s3 *fakes3.Server) BucketSource {
 	s3.Objects = map[string][]byte{}
 	web := httptest.NewServer(s3)
 	h.t.Cleanup(web.Close)
-	from := BucketSource{Bucket: &cluster.Bucket{URL: web.URL + "/backups", KeyID: "id", Region: "here"}, Secret: "secret"}
+	return h.useBucketAt(web.URL)
+}
+
+func (h *host) useBucketAt(server string) BucketSource {
+	h.t.Helper()
+	from := BucketSource{Bucket: &cluster.Bucket{URL: server + "/backups", KeyID: "id", Region: "here"}, Secret: "secret"}
 	if err := h.client.SetBackupStorage(h.t.Context(), api.BackupStorage{Bucket: from.Bucket, Secret: from.Secret}); err != nil {
 		h.t.Fatal(err)
 	}

@@ -18,7 +18,14 @@ import (
 // recoverFrom replaces a stopped host by one that is restored from a bucket, and returns the content of its volume.
 func (h *host) recoverFrom(from BucketSource) (string, *BucketBackup) {
 	h.t.Helper()
+	return h.recoverWith(&stubDisk{}, from)
+}
+
+// recoverWith is recoverFrom for a host that has the volumes of disk.
+func (h *host) recoverWith(disk *stubDisk, from BucketSource) (string, *BucketBackup) {
+	h.t.Helper()
 	h.dir, h.listen, h.agent = filepath.Join(h.t.TempDir(), "data"), heldport.Address(h.t), newStubAgent(h.t)
+	h.agent.disk = disk
 	began := time.Now()
 	b, err := RestoreBucket(h.t.Context(), h.dir, from)
 	h.must(err)
@@ -68,9 +75,64 @@ func TestAnOlderStateGetsTheDataAfterARestoreInPlace(t *testing.T) {
 	want := h.backUpFiles(h.restoreInPlace(api.CopyVolume{}), "later")
 	h.saveState("second")
 	h.stop()
-	if got, b := h.recoverFrom(from); got != want || len(b.Warnings) != 1 {
+	if got, b := h.recoverFrom(from); got != want || b.Warnings != nil {
 		t.Errorf("restored %.10q with the warnings %q", got, b.Warnings)
 	}
+}
+
+func TestAnOlderStateUsesTheLatestVolumeOfASurvivingNode(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, data, from := hostWithBucket(t)
+		h.backUpFiles(data, "abandoned")
+		from.Backup = h.saveState("first")
+		h.agent.disk.write(h.restoreInPlace(api.CopyVolume{}).ID, "in no backup")
+		h.agent.disk.with(func() { h.agent.disk.unreadable = true })
+		h.saveState("second")
+		h.stop()
+		if got, b := h.recoverWith(h.agent.disk, from); got != "in no backup" || b.Warnings != nil {
+			t.Errorf("the app has %.12q, with the warnings %q", got, b.Warnings)
+		}
+		h.awaitOrphans(data.ID)
+	})
+}
+
+func TestARecoveryRightAfterAnImportReturnsTheLastBackup(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, data, from := hostWithBucket(t)
+		want := h.backUpFiles(data, "before")
+		h.agent.disk.with(func() { h.agent.disk.breaks = true })
+		h.must(h.client.ImportVolume(t.Context(), "blog", "data", strings.NewReader(filesNamed("imported")), nil))
+		h.saveState("marker")
+		h.stop()
+		if got, _ := h.recoverFrom(from); got != want {
+			t.Errorf("restored %.10q", got)
+		}
+	})
+}
+
+func TestANewVolumeWithTheNameOfARecoveredOneIsBackedUp(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, data, from := hostWithBucket(t)
+		h.backUpFiles(data, "destroyed")
+		h.saveState("marker")
+		h.stop()
+		h.recoverFrom(from)
+		h.must(h.client.DetachVolume(t.Context(), "blog", "data", ""))
+		passTime(bucketDelay)
+		h.must(h.client.DestroyVolume(t.Context(), "blog", "data", "data"))
+		data = h.giveVolume("data")
+		passTime(bucketDelay)
+		h.must(awaitsSchedule(h.server.Store.State()))
+		h.backUpFiles(data, "new")
+	})
+}
+
+// hostWithBucket is hostWithVolume for a bubble.
+func hostWithBucket(t *testing.T) (*host, *api.VolumeInfo, BucketSource) {
+	h := newHost(t)
+	h.createApp("blog")
+	h.mustDeploy("blog", procfile("web: ok\n"))
+	return h, h.giveVolume("data"), h.useBucketInMemory(&fakes3.Server{})
 }
 
 func TestARecoveryRightAfterAnUndoReturnsTheKeptData(t *testing.T) {
@@ -112,6 +174,9 @@ func TestARestoreTestWritesNothingAndStartsNoWorker(t *testing.T) {
 	}
 	h.backUpFiles(h.awaitVolume("data", "is used", inUse), "test")
 	wantKind(t, h.client.SetBackupStorage(t.Context(), api.BackupStorage{Bucket: from.Bucket, Secret: from.Secret}), cluster.KindConflict, "bucket")
+	if info, err := h.client.BackupStorage(t.Context()); err != nil || !info.RestoreTest {
+		t.Errorf("the storage is %+v, %v", info, err)
+	}
 	if stopped := h.server.Store.State().LookupApp("blog").Stopped; !slices.Equal(stopped, []cluster.ProcessType{"worker"}) {
 		t.Errorf("stopped: %v", stopped)
 	}

@@ -98,7 +98,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 // composeData builds the databases, volumes and their backups.
 func (s *Server) composeData(c Config, deployer *deploy.Deployer, sessions *mesh.SessionServer) {
 	s.data = databases.New(s.Plane, databases.Config{Deployer: deployer, Sessions: sessions, Peers: s.peers,
-		OneOffs: s.fleet.OneOffs(), Volumes: s.fleet.Volumes(), Spaces: s.fleet.Spaces().Of, ServerName: c.Name,
+		OneOffs: s.fleet.OneOffs(), Volumes: s.fleet.Volumes(), Spaces: s.fleet.Spaces().Of, ServerName: c.Name, Dial: c.dial,
 		Backups: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})
 }
 

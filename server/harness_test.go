@@ -872,6 +872,9 @@ func (a *stubAgent) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal
 		defer a.programs.replayLog(in.Command, a.disk, in.Assignment.Mounts[0].Volume)
 		return a.disk.copy(ctx, mesh.VolumeRequest{App: in.App, Volume: in.Assignment.Mounts[0]}, t)
 	}
+	if in.Assignment.Type == "restore" && a.programs != nil { // the verification of a backup
+		return 0, errorOf(io.Copy(io.Discard, mesh.Input(ctx, t)))
+	}
 	return a.command(ctx, a.programs.migrate(in.Command, in.Assignment), in.Assignment.Env, t)
 }
 

@@ -57,13 +57,17 @@ type history struct {
 	writers map[cluster.VolumeID]int
 	// homes has the project of each app and volume, also after the app is gone.
 	homes map[string]*modelProject
+	// restorePoints has the backupKey of each manual backup. shortestRetention is the lowest value that the setting has had.
+	restorePoints     map[string]bool
+	shortestRetention time.Duration
 }
 
 func newHistory() history {
 	return history{facts: map[string]string{}, optional: map[string]bool{}, views: map[string]*appView{}, secrets: map[string]string{},
 		markers: map[string]marker{}, shared: map[string]bool{}, ownRules: map[string]map[string]ownRule{},
 		migrated: map[string]bool{}, rejected: map[string]bool{}, patches: map[string]int{}, writers: map[cluster.VolumeID]int{},
-		unlinked: map[string]bool{}, outlived: map[string]bool{}, homes: map[string]*modelProject{}}
+		unlinked: map[string]bool{}, outlived: map[string]bool{}, homes: map[string]*modelProject{},
+		restorePoints: map[string]bool{}, shortestRetention: cluster.BackupsKept}
 }
 
 func (m *model) wasAsked(key string) bool {
@@ -220,7 +224,7 @@ func (m *model) observeSecrets(app *api.AppInfo, replica mesh.Assignment) error 
 func (m *model) observeVolumes() error {
 	st := m.state()
 	for v := range st.Volumes() {
-		if app, err := st.App(v.App); !v.Written || v.Destroyed || err == nil && st.Temporary(app) {
+		if app, err := st.App(v.App); !v.Written || v.Destroyed || m.isLost(v) || err == nil && st.Temporary(app) {
 			continue
 		}
 		disk := m.diskOf(v)
@@ -230,7 +234,7 @@ func (m *model) observeVolumes() error {
 		if disk.read(v.ID) == "" {
 			m.write(v)
 		}
-		m.facts[string(v.ID)+" data"] = disk.read(v.ID)
+		m.facts[string(v.ID)+" data"] = titleOf(disk.read(v.ID))
 	}
 	return nil
 }
@@ -242,12 +246,15 @@ func (m *model) diskOf(v *cluster.Volume) *stubDisk {
 // write gives a volume new content, as its app would, and returns that.
 func (m *model) write(v *cluster.Volume) string {
 	content := fmt.Sprint("write ", m.next())
+	if !m.state().RefOf(v).Database {
+		content = filesNamed(content)
+	}
 	passTime(logLead)
 	m.diskOf(v).write(v.ID, content)
 	m.programs.with(func() {
 		m.programs.log[v.ID] = append(m.programs.log[v.ID], fmt.Sprintln(time.Now().UnixMilli(), content))
 	})
-	m.facts[string(v.ID)+" data"] = content
+	m.facts[string(v.ID)+" data"] = titleOf(content)
 	return content
 }
 

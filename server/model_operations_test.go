@@ -134,5 +134,9 @@ func clusterOperations() map[string]modelOperation {
 		"change a catalog":    {2, (*model).changeCatalog, 0},
 		"label a build node":  {1, (*model).labelBuildNode, 0},
 		"change the leader":   {1, (*model).changeLeader, byNobody},
+		"add a bucket":        {1, (*model).addBucket, byNobody},
+		"lose everything":     {1, (*model).recoverFromBucket, byNobody},
+		"test a restore":      {1, (*model).testRestore, byNobody},
+		"let days pass":       {1, (*model).passDays, byNobody},
 	}
 }

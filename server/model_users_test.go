@@ -131,8 +131,8 @@ func (m *model) grantRoles(cluster.AppName, int) (err error) {
 	return err
 }
 
-// changedParts names the tables that two states do not share, and the events between them. It omits alerts, which fire
-// whenever their time has come.
+// changedParts names the tables that two states do not share, and the events between them. It omits alerts and
+// scheduled backups of the state, which happen whenever their time has come.
 func changedParts(was, now *cluster.State) (names []string) {
 	a, b := reflect.ValueOf(was).Elem(), reflect.ValueOf(now).Elem()
 	for _, f := range reflect.VisibleFields(a.Type()) {
@@ -141,11 +141,12 @@ func changedParts(was, now *cluster.State) (names []string) {
 			names = append(names, f.Name)
 		}
 	}
-	if !reflect.DeepEqual(was.Settings(), now.Settings()) {
+	settings := *now.Settings()
+	if settings.BackedUpAt = was.Settings().BackedUpAt; !reflect.DeepEqual(was.Settings(), &settings) {
 		names = append(names, "settings")
 	}
 	for e := range now.EventsSince(was.Index()) {
-		if !strings.HasPrefix(e.Action, "alert.") {
+		if !strings.HasPrefix(e.Action, "alert.") && (e.Action != "backup.created" || e.Actor != "paas") {
 			names = append(names, e.Actor+": "+e.Action)
 		}
 	}

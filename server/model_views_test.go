@@ -55,23 +55,5 @@ func (m *model) refreshViews() error {
 			return fmt.Errorf("read %s: %v", name, errs)
 		}
 	}
-	kept := backupsIn(m.views)
-	for backup := range backupsIn(before) {
-		if !kept[backup] { // a sequence lasts less than a day, so no retention may delete one
-			return fmt.Errorf("%s is gone", backup)
-		}
-	}
-	return nil
-}
-
-func backupsIn(views map[string]*appView) map[string]bool {
-	all := map[string]bool{}
-	for _, view := range views {
-		for _, x := range view.archives {
-			for _, at := range x.Full {
-				all[fmt.Sprintf("backup %d of archive %s", at.UnixMilli(), x.ID)] = true
-			}
-		}
-	}
-	return all
+	return m.checkBackupsKept(before)
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"archive/tar"
 	"cmp"
 	"errors"
 	"fmt"
@@ -31,7 +32,7 @@ func (m *model) backUpAndDamage(app cluster.AppName) (v *cluster.Volume, good st
 		return nil, "", at, err
 	}
 	good = m.write(v)
-	_, err = m.leader().client.BackUp(m.ctx(), app, v.Name, api.BackUp{Action: api.BackUpNow}, nil)
+	err = m.backUp(v)
 	passTime(time.Second)
 	at = time.Now()
 	passTime(time.Second)
@@ -125,7 +126,7 @@ func (m *model) importVolume(app cluster.AppName, n int) error {
 		}
 	}
 	m.ask(app, "volume")
-	files := fmt.Sprint("imported ", m.next())
+	files := filesNamed(fmt.Sprint("imported ", m.next()))
 	return cmp.Or(m.client().ImportVolume(m.ctx(), app, v.Name, strings.NewReader(files), nil), m.wantContent(app, files))
 }
 
@@ -141,7 +142,9 @@ func (m *model) detach(app cluster.AppName, _ int) error {
 
 // unattached chooses a volume that an app does not use, which an earlier app may have left. It creates one if there is none.
 func (m *model) unattached(app cluster.AppName, n int) (cluster.VolumeName, error) {
-	all := slices.DeleteFunc(slices.Collect(m.state().VolumesOf(app)), func(v *cluster.Volume) bool { return v.Attached() || v.Destroyed })
+	all := slices.DeleteFunc(slices.Collect(m.state().VolumesOf(app)), func(v *cluster.Volume) bool {
+		return v.Attached() || v.Destroyed || m.isLost(v)
+	})
 	if len(all) > 0 {
 		return pick(all, n).Name, nil
 	}
@@ -185,7 +188,7 @@ func (m *model) download(app cluster.AppName, n int) error {
 	home := m.homes[m.label(app)]
 	v := pick(slices.DeleteFunc(slices.Collect(m.state().Volumes()), func(v *cluster.Volume) bool {
 		leftover := home != nil && m.homes[string(v.ID)] == home && m.label(v.App) == ""
-		return !v.Written || v.Destroyed || v.App != app && !leftover
+		return !v.Written || v.Destroyed || m.isLost(v) || v.App != app && !leftover
 	}), n)
 	if m.frozen = true; v == nil {
 		return cluster.NotFound("volume", "%s has no volume", app)
@@ -202,4 +205,12 @@ func (m *model) scheduleBackups(app cluster.AppName, n int) error {
 	}
 	m.ask(app, "schedule")
 	return errorOf(m.client().BackUp(m.ctx(), app, v.Name, api.BackUp{Action: pick([]string{api.BackUpOff, api.BackUpOn, api.BackUpOn}, n)}, nil))
+}
+
+// filesNamed returns the content of a volume with one empty file.
+func filesNamed(name string) string {
+	var files strings.Builder
+	w := tar.NewWriter(&files)
+	_ = errors.Join(w.WriteHeader(&tar.Header{Name: name}), w.Close()) // a Builder accepts every write
+	return files.String()
 }

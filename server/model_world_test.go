@@ -14,6 +14,7 @@ import (
 	"paas/api/mesh"
 	"paas/builder"
 	"paas/cluster"
+	"paas/scripts/fakes3"
 	"paas/server/deploy"
 	"paas/server/forge/forgetest"
 )
@@ -31,6 +32,9 @@ type model struct {
 	projects map[cluster.ProjectName]*modelProject
 	users    []*modelUser
 	counter  int
+	// s3 is nil until the cluster has its bucket.
+	s3     *fakes3.Server
+	bucket BucketSource
 
 	// step is running, and title has the arguments that it has chosen. user makes its requests; nil is the cluster's owner.
 	step  modelStep
@@ -239,7 +243,7 @@ func (m *model) busy() error {
 			return fmt.Errorf("%s does not get its logins", app.Name)
 		}
 	}
-	return nil
+	return awaitsSchedule(st)
 }
 
 // replicas returns what the nodes run for an app.

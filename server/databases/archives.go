@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
 	"paas/server/archive"
@@ -27,6 +28,7 @@ type Backups struct {
 	copies     copyTracker
 	spaces     func(cluster.NodeID) []cluster.Space
 	turns      turns
+	dial       mesh.DialFunc
 	// state describes the scheduled backups of the state; nil without a bucket, and on followers.
 	state atomic.Pointer[api.StateBackup]
 

@@ -44,7 +44,9 @@ func (a *Backups) bucketsFor(settings *cluster.BackupSettings) map[string]*archi
 }
 
 func (a *Backups) openBucket(b *cluster.Bucket, secret cluster.Redacted) (*archive.Bucket, error) {
-	return archive.NewBucket(b, secret, a.Guard(true)) // only admins name it
+	guard := a.Guard(true) // only admins name it
+	guard.Dial = a.dial
+	return archive.NewBucket(b, secret, guard)
 }
 
 // addBuckets adds the buckets of an archive to places. A restore test has the bucket only for the archives that it has

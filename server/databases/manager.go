@@ -25,13 +25,15 @@ type Config struct {
 	// Backups is the directory of this server's backups, and ServerName names that place for users.
 	Backups    archive.Folder
 	ServerName string
+	// Dial connects to the bucket; nil means TCP.
+	Dial mesh.DialFunc
 }
 
 // New returns a Manager. It starts nothing.
 func New(p *control.Plane, c Config) *Manager {
 	run := scripts{Plane: p, sessions: c.Sessions, oneOffs: c.OneOffs}
 	return &Manager{Deployer: c.Deployer, scripts: run, creations: deploy.NewQueue(), archives: &Backups{
-		scripts: run, peers: c.Peers, local: c.Backups, serverName: c.ServerName, volumes: c.Volumes,
+		scripts: run, peers: c.Peers, local: c.Backups, serverName: c.ServerName, volumes: c.Volumes, dial: c.Dial,
 		keepers: map[cluster.ArchiveID]*archiveKeeper{}, spaces: c.Spaces, turns: make(turns, scheduledAtOnce),
 	}}
 }

@@ -28,6 +28,8 @@ type Guard struct {
 	Ports func() []netip.AddrPort
 	// Lookup resolves a name for CheckHost; nil means the system's resolver.
 	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
+	// Dial replaces the network of a Transport in tests. It gets only the IP addresses that the guard allows.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Dialer returns a dialer with the given timeout that connects only to addresses that g allows.

@@ -23,6 +23,14 @@ type Transport struct {
 func (g Guard) Transport(t *http.Transport, timeout time.Duration) *Transport {
 	t.TLSClientConfig = t.TLSClientConfig.Clone() // net/http adds ALPN protocols, and the caller may share the config
 	t.Proxy, t.DialContext = nil, g.Dialer(timeout).DialContext
+	if g.Dial != nil {
+		t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+			if err := g.check(address); err != nil {
+				return nil, err
+			}
+			return g.Dial(ctx, network, address)
+		}
+	}
 	w := &Transport{guard: g, direct: t, proxied: t.Clone(), proxy: http.ProxyFromEnvironment}
 	w.proxied.Proxy = func(r *http.Request) (*url.URL, error) { return w.proxy(r) }
 	w.proxied.DialContext = (&net.Dialer{Timeout: timeout, KeepAlive: keepAlive}).DialContext
