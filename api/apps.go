@@ -65,6 +65,8 @@ type AppInfo struct {
 	Build *cluster.Build `json:"build,omitempty"`
 	// Last is the newest deployment that has ended.
 	Last *cluster.Deployment `json:"last_deployment,omitempty"`
+	// BrokenBy is the failed release since which the current one does not start, or 0. See RecoveryCommand.
+	BrokenBy cluster.ReleaseVersion `json:"broken_by,omitempty"`
 	// ServerStatus is empty in the responses of older servers, so use Status.
 	ServerStatus AppStatus `json:"status,omitempty"`
 	// ErrorShare is the share of recent requests that failed, from 0 to 1. It is 0 while only a few fail.

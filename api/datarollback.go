@@ -16,22 +16,24 @@ const (
 		"this rollback runs its release command, which can repeat the migration that was undone"
 )
 
-// DataRollback asks for a rollback of an app together with its databases. It is previewed, and then run as a task.
+// DataRollback asks for a rollback of an app together with its data. It is previewed, and then run as a task.
 type DataRollback struct {
-	To        cluster.ReleaseVersion `json:"to,omitempty" minimum:"0" doc:"By default, the release before the latest new code that ran a release command"`
+	To        cluster.ReleaseVersion `json:"to,omitempty" minimum:"0" doc:"By default, the release before the latest new code that has a restore point"`
 	Before    cluster.ReleaseVersion `json:"before,omitempty" minimum:"0" doc:"Return to the data from before this release; by default, the first later one that could change it"`
 	Databases []cluster.AppName      `json:"databases,omitempty" maxItems:"20" doc:"Roll back exactly these linked databases"`
+	Volumes   []string               `json:"volumes,omitempty" maxItems:"50" doc:"Roll back exactly these volumes, named as in the preview. If either list is set, all other data stays"`
 	IfPlan    string                 `json:"if_plan,omitempty" doc:"The ID of the preview's plan; a task requires it as the confirmation"`
 
 	KeepConfig bool `json:"keep_config,omitempty" doc:"Keep the current environment variables"`
 }
 
-// DataPlan is the part of a preview that concerns the databases of a DataRollback.
+// DataPlan is the part of a preview that concerns the data of a DataRollback.
 type DataPlan struct {
 	ID        string                 `json:"id"`
 	To        cluster.ReleaseVersion `json:"to"`
 	Before    cluster.ReleaseVersion `json:"before"`
 	Databases []DatabaseRollback     `json:"databases"`
+	Volumes   []VolumeRollback       `json:"volumes,omitempty"`
 	// Undo is the request that reverts the rollback.
 	Undo DataRollback `json:"undo"`
 }
@@ -45,6 +47,29 @@ type DatabaseRollback struct {
 	Behind time.Duration      `json:"behind_ns,omitempty"`
 	Kept   cluster.VolumeName `json:"kept,omitempty"`
 	Others []cluster.AppName  `json:"others,omitempty" doc:"The other apps that are linked to it"`
+}
+
+// VolumeRollback is what happens to one volume. Its other fields are as in DatabaseRollback.
+type VolumeRollback struct {
+	Name   string             `json:"name" doc:"NAME, or APP/NAME for a volume of another app"`
+	Stays  string             `json:"stays,omitempty" doc:"Why it is not rolled back; the other fields are then omitted"`
+	Moment time.Time          `json:"moment,omitzero"`
+	Behind time.Duration      `json:"behind_ns,omitempty"`
+	Kept   cluster.VolumeName `json:"kept,omitempty"`
+	Others []cluster.AppName  `json:"others,omitempty" doc:"The other apps that mount it"`
+}
+
+// VolumeLabel returns the name of a volume of owner in a DataRollback of app.
+func VolumeLabel(app, owner cluster.AppName, name cluster.VolumeName) string {
+	if owner == app {
+		return string(name)
+	}
+	return string(owner) + "/" + string(name)
+}
+
+// RecoveryCommand returns the command for an app with AppInfo.BrokenBy.
+func RecoveryCommand(app cluster.AppName) string {
+	return "paas rollback --with-data -a " + string(app)
 }
 
 // DataLine is a sentence of a DataPlan. Sign is "~" for a change, "!" for its cost, and "=" for no change.
@@ -67,6 +92,17 @@ func (p *DataPlan) Lines() (lines []DataLine) {
 		add("!", "the writes of the last %s stay behind in volume %s", roundedUp(db.Behind), db.Kept)
 		for _, other := range db.Others {
 			add("!", "%s is linked to %s too: it keeps its code, and reconnects to that data", other, db.Name)
+		}
+	}
+	for _, v := range p.Volumes {
+		if v.Stays != "" {
+			add("=", "volume %s stays, because %s", v.Name, v.Stays)
+			continue
+		}
+		add("~", "volume %s returns to %s, before %s", v.Name, format.Second(v.Moment), p.Before)
+		add("!", "the writes of the last %s stay behind in volume %s", roundedUp(v.Behind), v.Kept)
+		for _, other := range v.Others {
+			add("!", "%s mounts %s: it keeps its code, and restarts with that data", other, v.Name)
 		}
 	}
 	return lines
@@ -96,6 +132,9 @@ func (r DataRollback) Command(app cluster.AppName) string {
 	}
 	for _, db := range r.Databases {
 		words = append(words, "--database", string(db))
+	}
+	for _, v := range r.Volumes {
+		words = append(words, "--volume", v)
 	}
 	return strings.Join(append(words, "-a", string(app)), " ")
 }

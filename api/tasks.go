@@ -38,7 +38,7 @@ type TaskStep struct {
 	Image          *DeployImage    `json:"image,omitempty"`
 	Promote        *Promote        `json:"promote,omitempty"`
 	Rollback       *Rollback       `json:"rollback,omitempty"`
-	DataRollback   *DataRollback   `json:"data_rollback,omitempty" doc:"Roll back the code together with the databases"`
+	DataRollback   *DataRollback   `json:"data_rollback,omitempty" doc:"Roll back the code together with the databases and volumes"`
 	Link           *CreateLink     `json:"link,omitempty"`
 	Database       *CreateService  `json:"database,omitempty"`
 	Standby        *ChangeStandby  `json:"standby,omitempty"`

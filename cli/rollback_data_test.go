@@ -25,6 +25,7 @@ func TestRollbackWithDataNeedsTheNameAndPrintsItsUndo(t *testing.T) {
 		"--with-data --yes":                   {false, "--confirm blog"},
 		"--with-data --confirm blog --detach": {true, "code and data: paas rollback v2 --with-data"},
 		"--with-data --again":                 {false, "cannot be combined"},
+		"--volume data --yes":                 {false, "requires --with-data"},
 		"--database db --yes":                 {false, "requires --with-data"},
 	} {
 		if code, said := b.run(strings.Fields("rollback -a blog " + line)); (code == 0) != c.ok || !strings.Contains(said, c.want) {

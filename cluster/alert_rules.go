@@ -26,8 +26,11 @@ const alertConnections AlertName = "router-connections"
 // alertImageOutdated came with levelUpdates.
 const alertImageOutdated AlertName = "image-outdated"
 
-// alertCommitHeld came with LevelOrigins.
-const alertCommitHeld AlertName = "commit-held"
+// These rules came with LevelOrigins.
+const (
+	alertCommitHeld   AlertName = "commit-held"
+	alertDataRollback AlertName = "data-rollback-needed"
+)
 
 // DefaultAlertRules returns the built-in rules, which are on by default. An operator's rule replaces the built-in rule
 // of the same name.
@@ -57,6 +60,9 @@ var defaultAlertRules = []AlertRule{
 		Summary: "the latest release of {{app}} failed as a canary: the previous release is still live"},
 	{Name: "deploy-failed", Severity: SeverityWarning, Query: `paas_app_deploy_failed == 1`,
 		Summary: "the latest deploy of {{app}} failed; see: paas events -a {{app}}"},
+	{Name: alertDataRollback, Severity: SeverityCritical, For: 45 * time.Second, // longer than TrialTime, to ignore a single restart
+		Query:   `paas_app_needs_data_rollback == 1`,
+		Summary: "{{app}} no longer starts after a failed update; to restore its earlier data: paas rollback --with-data -a {{app}}"},
 	{Name: alertSourceFailing, Severity: SeverityWarning, For: 10 * time.Minute, Query: `paas_source_failing == 1`,
 		Summary: "the Git source of {{app}} rejects its credentials or cannot be read; see: paas source -a {{app}}"},
 	{Name: alertProjectSource, Severity: SeverityWarning, For: 10 * time.Minute, Query: `paas_project_source_failing == 1`,
@@ -184,7 +190,7 @@ func (s *State) AlertRules() []AlertRule {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertImageOutdated })
 	}
 	if s.Settings().FeatureLevel < LevelOrigins {
-		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertCommitHeld })
+		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertCommitHeld || r.Name == alertDataRollback })
 	}
 	if s.Settings().FeatureLevel < LevelRedundancy {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == AlertRedundancyLost })

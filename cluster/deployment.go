@@ -29,10 +29,16 @@ type Deployment struct {
 	Canary string `json:"canary,omitempty"`
 	// CommandAt is the start time of the release command, which runs only once; zero until then.
 	CommandAt time.Time `json:"command_at,omitzero"`
-	// Data has the points of the linked databases from before the release command, or with SwapsData before the swap.
+	// DataAt is the time of its RestorePoint, or zero.
+	DataAt time.Time `json:"data_at,omitzero"`
+	// Data has the points from then, or from before the release command, or with SwapsData from before the swap.
 	Data []DataPoint `json:"-" cbor:"data,omitempty"`
+	// Tolerated is set for a failed deployment with a RestorePoint once From has stayed healthy with the data that it left.
+	Tolerated bool `json:"-" cbor:"tolerated,omitempty"`
 	// SwapsData is set for the deployment of a DataRollback.
 	SwapsData bool `json:"swaps_data,omitempty"`
+	// Runs are those of that DataRollback.
+	Runs []RunRef `json:"-" cbor:"runs,omitempty"`
 	// Index is the Raft index of the last change.
 	Index uint64 `json:"index"`
 }
@@ -59,4 +65,25 @@ type Failure struct {
 	Instance   string       `json:"instance,omitempty"` // "web.3"
 	Node       NodeID       `json:"node,omitempty"`
 	ExitCode   int          `json:"exit_code,omitempty"`
+}
+
+// CanServeAgain reports whether app's current release is healthy enough to serve again if the next release fails its
+// trial. It is not if its replicas crash: the next release may then be part of a fix, and is kept.
+func (s *State) CanServeAgain(app *App, at time.Time) bool {
+	r, err := s.Release(app.Name, app.Current)
+	if err != nil || s.Settings().FeatureLevel < LevelTrials {
+		return false
+	}
+	troubled := false
+	for a := range s.ReplicasOf(app.Name) {
+		if a.Release != r.Version || !r.DecidesTrial(a.Type) || a.Desired != DesiredRun {
+			continue
+		}
+		o := &a.Observed
+		if o.State == AllocationHealthy && (o.Restarts == 0 || at.Sub(a.HealthyAt) >= TrialTime) {
+			return true
+		}
+		troubled = troubled || o.Restarts > 0 || o.Bad()
+	}
+	return !troubled
 }

@@ -228,7 +228,12 @@ type RunResult struct {
 	Duration  time.Duration  `json:"duration_ns,omitempty"`
 	// RecordedAt is the leader's time at which it entered the history.
 	RecordedAt time.Time `json:"recorded_at,omitzero"`
+	// Undone is set while a rollback with data has taken back the changes of this run.
+	Undone bool `json:"-" cbor:"undone,omitempty"`
 }
+
+// InEffect reports whether the run has succeeded, and the data still has its changes.
+func (r RunResult) InEffect() bool { return r.Status == RunSucceeded && !r.Undone }
 
 // Result describes a run as its node last reported it.
 func (a *Allocation) Result() RunResult {

@@ -204,10 +204,10 @@ func (s *State) AwaitsRun(a *App) bool {
 	}
 	job := a.Jobs[current.Declaration.Type()]
 	return !slices.ContainsFunc(job.Results, func(run RunResult) bool {
-		if run.Status != RunSucceeded {
+		if !run.InEffect() {
 			return false
 		}
 		r, kept := radix.Get(s.releases, releaseKey(a.Name, run.Release))
-		return kept && r.Image.Digest == current.Image.Digest || !kept && job.LastOutcome().Status == RunSucceeded
+		return kept && r.Image.Digest == current.Image.Digest || !kept && job.LastOutcome().InEffect()
 	})
 }

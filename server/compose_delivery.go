@@ -10,6 +10,7 @@ import (
 	"paas/server/catalogs"
 	"paas/server/children"
 	"paas/server/control"
+	"paas/server/datarollback"
 	"paas/server/githost"
 	"paas/server/githubapp"
 	"paas/server/gitssh"
@@ -33,19 +34,24 @@ func (s *Server) composeDelivery(
 	deployer.Deployer.FindBlockersWith(s.data.Blockers)
 	github := githubapp.New(s.Plane)
 	var remotes *sources.Manager
-	parts, commits := s.composeProjects(deployer.Deployer, func(ctx context.Context, name cluster.ProjectName, commit string) (pipeline.Source, error) {
+	rollbacks := datarollback.New(s.Plane, datarollback.Config{Deployer: deployer.Deployer, Databases: s.data, Volumes: s.data,
+		Spaces: s.fleet.Spaces().Of})
+	deployer.Deployer.MarkDataWith(rollbacks.Mark)
+	tree := func(ctx context.Context, name cluster.ProjectName, commit string) (pipeline.Source, error) {
 		remote, err := remotes.Open(cluster.Unit{Project: name})
 		if err != nil {
 			return pipeline.Source{}, err
 		}
 		return remote.Tree(ctx, commit), nil
-	})
+	}
+	parts, commits := s.composeProjects(deployer.Deployer, rollbacks, tree)
 	reviewer := reviews.New(s.Plane, reviews.Config{Checkout: s.git.Checkout, Prepare: temporary.ReviewApp, Deploy: deployer.Deploy,
 		Apply: commits.ApplyReview, Open: func(u cluster.Unit) (reviews.Repository, error) { return remotes.Open(u) }})
 	remotes = sources.New(s.Plane, sources.Config{Deployer: deployer, Projects: commits, GitHub: github, TempDir: s.layout.tmp(),
 		Checked: reviewer.Check})
 	library := catalogs.New(s.Plane, catalogs.Config{Repositories: cmp.Or[catalogs.Repositories](c.repositories, remotes)})
-	images := updates.New(s.Plane, updates.Config{Pipeline: deployer, BackUp: s.data.Backups().BackUp, Open: c.registries})
+	images := updates.New(s.Plane, updates.Config{Pipeline: deployer, BackUp: s.data.Backups().BackUp, Mark: rollbacks.RestorePoint,
+		Open: c.registries})
 	parts = append(parts, images.Part(), github.Part(), remotes.Part(), reviewer.Part(), ssh.Part(), s.auth.CredentialPart(ssh), library.Part())
 	return parts, remotes.Checkout(s.git.Checkout), nil
 }

@@ -21,19 +21,19 @@ import (
 // composeProjects builds projects with their environments, and the features that they use: jobs, public ports and tasks.
 // commit reads the source of a project.
 func (s *Server) composeProjects(
-	deployer *deploy.Deployer, commit func(context.Context, cluster.ProjectName, string) (pipeline.Source, error),
+	deployer *deploy.Deployer, rollbacks *datarollback.Manager,
+	commit func(context.Context, cluster.ProjectName, string) (pipeline.Source, error),
 ) ([]control.Part, *gitops.Manager) {
 	scheduled := jobs.New(s.Plane, deployer)
 	public := ports.New(s.Plane, ports.Config{Routers: s.fleet.RouterStatuses, Routes: s.fleet.Assigner().Routes,
 		Own: func() []string { return append(s.ownListeners(), s.fleet.ServerListeners()...) }})
 	manager := projects.New(s.Plane, projects.Config{Deployer: deployer, Databases: s.data, Jobs: scheduled, SaveLast: s.data.Backups().SaveLast,
-		CheckPort: public.CheckOwn, URL: func(host cluster.Hostname) string { return s.WebPorts().URL(host) }})
+		MarkMigration: rollbacks.MarkMigration, CheckPort: public.CheckOwn,
+		URL: func(host cluster.Hostname) string { return s.WebPorts().URL(host) }})
 	copies := environments.New(s.Plane, environments.Config{Projects: manager, Databases: s.data, Backups: s.data.Backups()})
 	commits := gitops.New(s.Plane, gitops.Config{Projects: manager, Environments: copies, Actor: auth.ActorOf, Commit: commit,
 		TempDir: s.layout.tmp()})
 	s.commits = commits
-	rollbacks := datarollback.New(s.Plane, datarollback.Config{Deployer: deployer, Databases: s.data, Spaces: s.fleet.Spaces().Of})
-	deployer.MarkDataWith(rollbacks.Mark)
 	background := tasks.New(s.Plane, tasks.Config{Actor: auth.ActorOf, Projects: manager.Client(), Environments: copies,
 		DataRollbacks: rollbacks})
 	return []control.Part{scheduled.Part(), public.Part(), manager.Part(), sharing.New(s.Plane, deployer).Part(), copies.Part(),

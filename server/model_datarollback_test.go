@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"testing"
 	"time"
 
 	"paas/api"
@@ -60,7 +61,45 @@ func (m *model) swapData(app cluster.AppName, in api.DataRollback, entries int) 
 			return in, fmt.Errorf("the data of %s is not kept in %s", db.Name, db.Kept)
 		}
 	}
-	return p.Data.Undo, nil
+	return p.Data.Undo, m.checkSwappedVolumes(app, before, p.Data.Volumes)
+}
+
+// checkSwappedVolumes requires that each volume of a preview has stayed, or is kept under the name that was shown.
+func (m *model) checkSwappedVolumes(app cluster.AppName, before *cluster.State, shown []api.VolumeRollback) error {
+	for was := range before.Volumes() {
+		for _, v := range shown {
+			if was.Destroyed || v.Name != api.VolumeLabel(app, was.App, was.Name) {
+				continue
+			}
+			if now, err := m.state().Volume(was.App, cmp.Or(v.Kept, was.Name)); err != nil || now.ID != was.ID {
+				return fmt.Errorf("the data of volume %s is not where the preview has said: %+v", v.Name, v)
+			}
+			if v.Stays == "" {
+				m.ask(was.App, "volume")
+			}
+		}
+	}
+	return nil
+}
+
+// rollBackUpdate takes back a new update, which may have failed, with its volume. If n is odd, it then undoes that.
+func (m *model) rollBackUpdate(app cluster.AppName, n int) error {
+	var good, bad string
+	if err := m.prepare(func() error {
+		if err := m.followPatches(app); err != nil {
+			return err
+		}
+		m.checkpoint()
+		v, err := m.mounted(app)
+		if err == nil {
+			good, err = m.write(v), m.openWindow(app, pick([]int{goodPatch, crashingPatch}, n/2))
+			bad = m.write(v)
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	return m.swapAndUndo(app, api.DataRollback{}, n, app, good, bad)
 }
 
 // rollBackMigration takes a new migration back, with a leader change. If n is odd, it then undoes that.
@@ -82,19 +121,28 @@ func (m *model) rollBackMigration(app cluster.AppName, n int) error {
 	}); err != nil {
 		return err
 	}
-	undo, err := m.swapData(app, api.DataRollback{Before: m.state().LookupApp(app).Latest, Databases: []cluster.AppName{db}}, n%24)
-	if err = cmp.Or(err, m.wantContent(db, good)); err != nil || n%2 == 0 {
+	return m.swapAndUndo(app, api.DataRollback{Before: m.state().LookupApp(app).Latest, Databases: []cluster.AppName{db}}, n, db, good, bad)
+}
+
+// swapAndUndo requires that a rollback gives owner the content good. If n is odd, its undo must then bring back bad.
+func (m *model) swapAndUndo(app cluster.AppName, in api.DataRollback, n int, owner cluster.AppName, good, bad string) error {
+	undo, err := m.swapData(app, in, n%24)
+	if err = cmp.Or(err, m.wantContent(owner, good)); err != nil || n%2 == 0 {
 		return err
 	}
 	m.checkpoint()
 	if _, err = m.swapData(app, undo, n%12); err != nil {
 		return errors.New("the undo has failed: " + err.Error())
 	}
-	return m.wantContent(db, bad)
+	return m.wantContent(owner, bad)
 }
 
-// rollBackWithData takes back whatever earlier steps have left, or else a new migration.
+// rollBackWithData takes back whatever earlier steps have left, or else a new migration. For a third of all n, an app
+// with a volume takes back a new update instead.
 func (m *model) rollBackWithData(app cluster.AppName, n int) error {
+	if n%3 == 2 && errorOf(m.mounted(app)) == nil {
+		return m.rollBackUpdate(app, n)
+	}
 	var in api.DataRollback
 	for x := range m.state().Deployments(app) {
 		if x.SwapsData && n%2 == 1 { // an undo needs its version
@@ -105,4 +153,16 @@ func (m *model) rollBackWithData(app cluster.AppName, n int) error {
 		return m.rollBackMigration(app, n)
 	}
 	return errorOf(m.swapData(app, in, n%12))
+}
+
+func TestModelRollsBackUpdatesAndMigrationServices(t *testing.T) {
+	story, err := runModel(t, modelCluster{servers: 1, memoryBytes: roomyNode}, parseSteps(`
+		apply @shop/web 1 migrate; apply @ 3; roll back with data @ 0; apply @ 5;
+		roll back with data @ 2; roll back with data @shop/store 5; roll back with data @ 8; apply`))
+	for _, step := range story {
+		err = errors.Join(err, step.refusal)
+	}
+	if err != nil {
+		t.Errorf("%v\nafter:%s", err, story)
+	}
 }

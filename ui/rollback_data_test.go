@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/api/apitest"
 	"paas/cluster"
+	"paas/ui/apps"
 	"paas/ui/deploys"
 )
 
@@ -30,15 +31,31 @@ func TestADataRollbackOffersAChoiceOfDatabases(t *testing.T) {
 	fake.Data = &apitest.Data{Apps: []apitest.App{app, db}}
 	site := siteFor(t, apitest.Services(fake), deploys.Register)
 	for query, want := range map[string]string{
-		"":                            `type="checkbox" name="database" value="db"`,
-		"choose=1&before=v3":          `name="before" value="v3"`,
-		"database=db&keep_config=yes": `name="keep_config" value="yes"`,
-		"database=db&database=queue":  `name="database" value="db queue"`,
+		"":                              `type="checkbox" name="database" value="db"`,
+		"choose=1&before=v3":            `name="before" value="v3"`,
+		"database=db&keep_config=yes":   `name="keep_config" value="yes"`,
+		"database=db&volume=a&volume=b": `name="volume" value="a b"`,
+		"database=db&database=queue":    `name="database" value="db queue"`,
 	} {
 		w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/apps/blog/releases/v1/back/data?"+query, nil)
 		r.AddCookie(&http.Cookie{Name: site.CookieName(r), Value: "session"})
 		if site.ServeHTTP(w, r); !strings.Contains(w.Body.String(), want) {
 			t.Errorf("%q: status %d: %s", query, w.Code, w.Body)
+		}
+	}
+}
+
+func TestAnAppThatAnUpdateHasBrokenOffersADataRollback(t *testing.T) {
+	var app apitest.App
+	app.Info.Name, app.Info.Current, app.Info.BrokenBy = "blog", 1, 3
+	app.Info.Domains = []cluster.Hostname{"blog.test"}
+	site := siteFor(t, apitest.Services(&apitest.Fake{Data: &apitest.Data{Apps: []apitest.App{app}}}), apps.Register)
+	w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/apps/blog", nil)
+	r.AddCookie(&http.Cookie{Name: site.CookieName(r), Value: "session"})
+	site.ServeHTTP(w, r)
+	for _, want := range []string{api.RecoveryCommand("blog"), "/apps/blog/releases/v1/back/data?before=v3"} {
+		if !strings.Contains(w.Body.String(), want) {
+			t.Errorf("%q is missing: status %d: %s", want, w.Code, w.Body)
 		}
 	}
 }

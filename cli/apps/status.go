@@ -117,6 +117,10 @@ func appStatus(ctx context.Context, in *command.Invocation) error {
 	warnAvoided(o, list)
 	tellCrashing(ctx, in, list)
 	tellSilent(in, list)
+	if app.BrokenBy != 0 {
+		o.Warnf("%s no longer starts, and %s may have migrated its data; to restore the earlier data: %s", app.Current, app.BrokenBy,
+			api.RecoveryCommand(app.Name))
+	}
 	return nil
 }
 

@@ -23,9 +23,10 @@ func RollbackVerb() *command.Verb {
 		Flags: append(rollbackWaitFlags(),
 			&cli.StringFlag{Name: "confirm", Usage: "`APP`: confirm --with-data, or a move to another database or volume"},
 			&cli.BoolFlag{Name: "keep-config", Usage: "keep the current environment variables, such as a rotated key"},
-			&cli.BoolFlag{Name: "with-data", Usage: "also return the app's databases to the moment before the migration"},
+			&cli.BoolFlag{Name: "with-data", Usage: "also return databases and volumes to the moment before the migration"},
 			&cli.StringFlag{Name: "before", Usage: "`VERSION`: with --with-data, take the data from before this release"},
 			&cli.StringSliceFlag{Name: "database", Usage: "`NAME`: with --with-data, roll back only this database; repeatable"},
+			&cli.StringSliceFlag{Name: "volume", Usage: "`NAME`: with --with-data, roll back only this volume; repeatable"},
 			&cli.BoolFlag{Name: "again",
 				Usage: "retry a failed release, for example after fixing a dependency"},
 			command.PortFlag(), command.MemoryFlag(),
@@ -35,9 +36,9 @@ func RollbackVerb() *command.Verb {
 			"are not eligible, but you can retry one with --again. The variables of links stay as they are, and so\n" +
 			"do the jobs, sizes and health checks that were set by command. --port, --memory and --env change the\n" +
 			"release that --again retries.\n\n" +
-			"--with-data also restores the databases to the moment before the next release command. VERSION then\n" +
-			"defaults to the release before the latest new code that ran a release command. The newer data is\n" +
-			"kept, and the printed command brings it back.",
+			"--with-data also restores the data from before the next release command, migration service or image\n" +
+			"update. The last two include volumes. VERSION then defaults to the release before the latest of them.\n" +
+			"The newer data is kept, and the printed command brings it back.",
 		Examples: []string{"paas rollback", "paas rollback v7 --yes", "paas rollback v8 --again --memory 512M",
 			"paas rollback v7 --keep-config", "paas rollback --with-data --dry-run"}}
 }

@@ -14,7 +14,7 @@ import (
 
 // checkDataFlags refuses the flags that --with-data requires or excludes.
 func checkDataFlags(in *command.Invocation) error {
-	flags, problem := []string{"before", "database"}, "requires"
+	flags, problem := []string{"before", "database", "volume"}, "requires"
 	if in.Bool("with-data") {
 		flags, problem = []string{"again", "port", "memory", "env"}, "cannot be combined with"
 	}
@@ -27,7 +27,7 @@ func checkDataFlags(in *command.Invocation) error {
 }
 
 func rollBackWithData(ctx context.Context, in *command.Invocation, to cluster.ReleaseVersion) (err error) {
-	request := api.DataRollback{To: to, KeepConfig: in.Bool("keep-config")}
+	request := api.DataRollback{To: to, KeepConfig: in.Bool("keep-config"), Volumes: in.StringSlice("volume")}
 	if in.IsSet("before") {
 		if request.Before, err = cluster.ParseReleaseVersion(in.String("before")); err != nil {
 			return err

@@ -50,8 +50,8 @@ func (c appChange) compareData() {
 	}
 	if r := c.now.app.DataRollback; r.Active() && !c.was.app.DataRollback.Active() {
 		for _, swap := range r.Swaps {
-			if db := c.New.AppWithID(swap.Point.Database); db != nil {
-				c.recordRewrite("database "+string(db.Name), append(c.New.LinkedTo(db.Name), db.Name))
+			if owner := c.New.AppWithID(swap.Point.Database); owner != nil { // the guests of a volume are in its project
+				c.recordRewrite(swap.Point.Describe(owner), append(c.linkedToData(owner), owner.Name))
 			}
 		}
 	}
@@ -70,6 +70,14 @@ func (c appChange) compareData() {
 		was = c.databasesOf(side{state: c.Old, app: c.was.app, release: &cluster.Release{Config: c.was.app.Config}})
 	}
 	c.compareExternal(was, now)
+}
+
+// linkedToData returns the apps that are linked to owner if that is a database.
+func (f *finder) linkedToData(owner *cluster.App) []cluster.AppName {
+	if owner.Service == nil {
+		return nil
+	}
+	return f.New.LinkedTo(owner.Name)
 }
 
 func (c appChange) compareDatabases(was, now Uses) {

@@ -74,6 +74,7 @@ const (
 	AppRelapse           = "paas_app_relapse_timestamp_seconds"
 	AppWorse             = "paas_app_canary_failure_timestamp_seconds"
 	AppDeployFailed      = "paas_app_deploy_failed"
+	AppNeedsDataRollback = "paas_app_needs_data_rollback"
 	AppImageOutdated     = "paas_app_image_outdated"
 	SourceFailing        = "paas_source_failing"
 	ProjectSourceFailing = "paas_project_source_failing"
@@ -176,6 +177,7 @@ var metrics = []Metric{
 	{AppRelapse, "gauge", "Unix time at which the latest release crashed after going live and was rolled back"},
 	{AppWorse, "gauge", "Unix time at which the latest release failed as a canary"},
 	{AppDeployFailed, "gauge", "1 if a build or deployment has failed since the last successful deployment, else 0"},
+	{AppNeedsDataRollback, "gauge", "1 while an app no longer starts after a failed deployment that has a restore point"},
 	{AppImageOutdated, "gauge", "1 if an app with an update policy has a newer image that the policy did not deploy, else 0"},
 	{SourceFailing, "gauge", "1 if the latest check of an app's Git source failed or its token is rejected, else 0"},
 	{ProjectSourceFailing, "gauge", "The same for the Git source of a project"},

@@ -57,6 +57,29 @@ func (h *host) stateBackedUp(bucket []string) {
 	})
 }
 
+// setBucket sets the backup storage, and returns the arguments with which paas backup reads it.
+func (h *host) setBucket(url, secret string) []string {
+	h.must(h.home, "backup", "storage", "set", url, "--key-id", "tester", "--secret", secret)
+	h.write(h.home, "key", h.must(h.home, "backup", "storage", "key"))
+	return []string{url, "--key-id", "tester", "--secret", secret, "--passphrase-file", filepath.Join(h.home, "key")}
+}
+
+// restoreOnSpare restores the cluster on the spare host, and logs in there. It returns the flags of that server.
+func (f *fleet) restoreOnSpare(bucket []string) []string {
+	f.spare.role, f.members = "server", append(f.members, f.spare)
+	restore := slices.Concat([]string{"--wait-for-hosts", "5s", "--restore"}, bucket)
+	f.spare.start(restore...)
+	var login []string
+	f.await("the server prints a login", 2*time.Minute, func() string {
+		if login = regexp.MustCompile(`paas (login .*)`).FindStringSubmatch(f.spare.said()); login == nil {
+			return "it has printed: " + f.spare.said()
+		}
+		return ""
+	})
+	f.must(f.home, append(strings.Fields(login[1]), "--name", "restored")...)
+	return restore
+}
+
 // TestFaultAllHostsLost restores a cluster with one command, on a host that has no images and reaches no registry.
 func TestFaultAllHostsLost(t *testing.T) {
 	f := newFleet(t, plan{kind: "lost", servers: 1, agents: 1})
@@ -64,10 +87,8 @@ func TestFaultAllHostsLost(t *testing.T) {
 	for _, image := range []string{"postgres:17-trixie", "valkey/valkey:8", "mariadb:11.8", "busybox"} {
 		f.loadImage(image)
 	}
-	f.must(f.home, "backup", "storage", "set", s3+"/backups", "--key-id", "tester", "--secret", "right")
-	f.write(f.home, "key", f.must(f.home, "backup", "storage", "key"))
-	access := []string{"--key-id", "tester", "--secret", "right", "--passphrase-file", filepath.Join(f.home, "key")}
-	bucket := append([]string{s3 + "/backups"}, access...)
+	bucket := f.setBucket(s3+"/backups", "right")
+	access := bucket[1:]
 	f.must(f.home, "services", "create", "postgres", "db", "--node", "h2", "--standby", "--plan", "tiny")
 	f.must(f.home, "services", "create", "valkey", "kv", "--node", "h1", "--plan", "tiny")
 	f.must(f.home, "services", "create", "valkey", "cache", "--node", "h2", "--cache", "--plan", "tiny")
@@ -127,17 +148,7 @@ func TestFaultAllHostsLost(t *testing.T) {
 	before := files()
 
 	h3, began := f.spare, time.Now()
-	h3.role, f.members = "server", append(f.members, h3)
-	restore := slices.Concat([]string{"--wait-for-hosts", "5s", "--restore"}, bucket)
-	h3.start(restore...)
-	var login []string
-	f.await("the server prints a login", 2*time.Minute, func() string {
-		if login = regexp.MustCompile(`paas (login .*)`).FindStringSubmatch(h3.said()); login == nil {
-			return "it has printed: " + h3.said()
-		}
-		return ""
-	})
-	f.must(f.home, append(strings.Fields(login[1]), "--name", "h3")...)
+	restore := f.restoreOnSpare(bucket)
 	t.Log(h3.said())
 	contains(t, "the restore", h3.said(), "volume scratch of shop has no backup",
 		"volume valkey-8 of cache has no backup: it is a cache")

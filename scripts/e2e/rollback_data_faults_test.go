@@ -106,7 +106,11 @@ func TestFaultRollbackWithStandby(t *testing.T) {
 		}
 	}
 	f.fails("an undo needs a version", "rollback", "--with-data", "--dry-run", "-a", "shop")
-	f.fails("--in-place --from", "rollback", "v4", "--with-data", "--dry-run", "-a", "shop")
+	contains(t, "the undo", f.told("rollback", "v4", "--with-data", "--confirm", "shop", "-a", "shop"), "is copied from node")
+	f.equal("the data after the undo", f.sql("db", "select name from marks"), "newer")
+	f.awaitInSync("db")
+	f.must(f.home, "databases", "fail-over", "db")
+	f.equal("the data of the standby", f.sql("db", "select name from marks"), "newer")
 }
 
 // rollBackData confirms a command, logs its output and the downtime, and returns the command that it prints for an undo.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"strconv"
+	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -167,6 +168,9 @@ func (s *appService) info(st *cluster.State, app *cluster.App, errorShare float6
 	}
 	if in.Build != nil {
 		in.Build = new(s.builds.Describe(in.Build))
+	}
+	if x := st.BrokenBy(app, time.Now()); x != nil {
+		in.BrokenBy = x.Release
 	}
 	in.ErrorShare = errorShare
 	in.ServerStatus = in.Status()

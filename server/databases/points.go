@@ -13,6 +13,7 @@ import (
 	"paas/cluster/format"
 	"paas/cluster/metric"
 	"paas/scheduler"
+	"paas/server/archive"
 	"paas/server/control"
 )
 
@@ -32,6 +33,40 @@ func (s *Manager) Mark(ctx context.Context, db *cluster.App) cluster.DataPoint {
 	case <-ctx.Done():
 	}
 	return p
+}
+
+// MarkBackup returns the newest point to which a volume can be restored. It has no moment if it is older than since.
+func (s *Manager) MarkBackup(ctx context.Context, v *cluster.Volume, since time.Time) (p cluster.DataPoint) {
+	st := s.Store.State()
+	owner, x := st.LookupApp(v.App), st.ArchiveOf(v.App, v.Name)
+	if owner == nil || x == nil {
+		return p
+	}
+	if p.Database, p.Archive = owner.Identity(), x.ID; owner.Service == nil {
+		p.Files = v.Name
+	}
+	k, err := s.archives.keeper(ctx, x.ID)
+	if err != nil {
+		return p
+	}
+	if backup, err := k.choose(time.Time{}); err == nil && backup.moment.UnixMilli() >= since.UnixMilli() {
+		p.Moment = backup.moment
+	}
+	return p
+}
+
+// SaveRestorePoint adds a full backup to an archive, which thinning keeps. It does not wait for the copies.
+func (s *Manager) SaveRestorePoint(ctx context.Context, r *control.Report, id cluster.ArchiveID) error {
+	k, err := s.archives.keeper(ctx, id)
+	if err != nil {
+		return err
+	}
+	return k.save(ctx, fullRequest{wanted: func() bool { return true }, mark: archive.RestorePoint, report: r})
+}
+
+// AwaitUsers waits until the replicas that should run with a volume are healthy.
+func (s *Manager) AwaitUsers(ctx context.Context, v *cluster.Volume) error {
+	return s.Until(ctx, func(st *cluster.State) (bool, error) { return usersAreHealthy(st, st.CurrentName(v.App), v.Name) })
 }
 
 func (a *Backups) newestMoment(ctx context.Context, id cluster.ArchiveID) (moment time.Time) {

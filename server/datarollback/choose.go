@@ -20,27 +20,32 @@ type change struct {
 }
 
 // at returns the time of the change by the leader's clock.
-func (c change) at() time.Time { return cmp.Or(c.CommandAt, c.CreatedAt) }
+func (c change) at() time.Time { return cmp.Or(c.DataAt, c.CommandAt, c.CreatedAt) }
 
 // history lists the changes of an app, the oldest first. It has none of the releases before first.
 type history struct {
 	app     cluster.AppName
 	first   cluster.ReleaseVersion
 	changes []change
+	// unmarked has the deployments of new code without a point, which may have migrated data when it started.
+	unmarked []*cluster.Deployment
 }
 
 func historyOf(st *cluster.State, app cluster.AppName) history {
 	h := history{app: app}
 	var swapped cluster.ReleaseVersion // the data may lack the migrations of earlier releases
 	for x := range st.Deployments(app) {
-		if h.first = cmp.Or(h.first, x.Release); x.CommandAt.IsZero() && !x.SwapsData {
-			continue
-		}
 		r, _ := st.Release(app, x.Release)
 		from, _ := st.Release(app, x.From)
+		if h.first = cmp.Or(h.first, x.Release); x.CommandAt.IsZero() && x.DataAt.IsZero() && !x.SwapsData {
+			if r == nil || from == nil || r.RollbackOf == 0 && r.Image.Digest != from.Image.Digest {
+				h.unmarked = append(h.unmarked, x)
+			}
+			continue
+		}
 		known := r != nil && (r.RollbackOf != 0 && r.RollbackOf >= swapped || from != nil && from.Image.Digest == r.Image.Digest &&
 			slices.Equal(from.Processes[cluster.ProcessRelease].Command, r.Processes[cluster.ProcessRelease].Command))
-		h.changes = append(h.changes, change{x, known && !x.SwapsData})
+		h.changes = append(h.changes, change{x, known && !x.SwapsData && x.DataAt.IsZero()})
 		if x.SwapsData {
 			swapped = x.Release
 		}
@@ -54,12 +59,18 @@ func (h history) choose(to, before cluster.ReleaseVersion) (cluster.ReleaseVersi
 	if to == 0 && before == 0 {
 		latest, found := h.latest()
 		if !found {
-			return 0, change{}, e.Because("no release command of %s has run since its first release", h.app)
+			return 0, change{}, e.Because("no release command, migration service or image update of %s has recorded a restore point", h.app)
 		}
 		if to = latest.From; latest.SwapsData {
 			return 0, change{}, e.Because("%s has already rolled back the data, and an undo needs a version", latest.Release).
 				WithHint("to undo it: " + api.DataRollback{To: to, Before: latest.Release}.Command(h.app))
 		}
+		if n := len(h.unmarked); !latest.DataAt.IsZero() && n > 0 && h.unmarked[n-1].Release > latest.Release {
+			return 0, change{}, e.Because("the latest new code, %s, has no restore point", h.unmarked[n-1].Release).
+				WithHint(fmt.Sprintf("roll back only the code: paas rollback -a %s\nor return to the older data from before %s: %s",
+					h.app, latest.Release, api.DataRollback{To: to, Before: latest.Release}.Command(h.app)))
+		}
+		before = h.lastWorking(to)
 	}
 	for _, c := range h.changes {
 		switch {
@@ -71,9 +82,9 @@ func (h history) choose(to, before cluster.ReleaseVersion) (cluster.ReleaseVersi
 		}
 	}
 	if before != 0 {
-		return 0, change{}, e.Because("%s ran no release command, or does not follow the release to return to", before)
+		return 0, change{}, e.Because("%s has no restore point, or does not follow the release to return to", before)
 	}
-	return 0, change{}, e.Because("no release command has run since %s", to)
+	return 0, change{}, e.Because("no restore point was recorded since %s", to)
 }
 
 // latest returns the change that a user most likely wants to undo: the last one with new code, or else the last one.
@@ -84,6 +95,22 @@ func (h history) latest() (last change, found bool) {
 		}
 	}
 	return last, found
+}
+
+// lastWorking returns the last release with a restore point at which the release to still worked, or 0. The failed updates
+// before it, which may be weeks older, have done no harm.
+func (h history) lastWorking(to cluster.ReleaseVersion) (last cluster.ReleaseVersion) {
+	for _, c := range h.changes {
+		if c.From == to && c.Returns && !c.DataAt.IsZero() {
+			last = c.Release
+		}
+	}
+	return last
+}
+
+func (h history) hasNewCodeSince(at time.Time) bool {
+	return slices.ContainsFunc(h.changes, func(c change) bool { return !c.repeats && c.CreatedAt.After(at) }) ||
+		slices.ContainsFunc(h.unmarked, func(x *cluster.Deployment) bool { return x.CreatedAt.After(at) })
 }
 
 // migratedAt returns the time from which the data had the migrations of a release, or zero if that is unknown.
@@ -116,6 +143,11 @@ func (h history) between(to cluster.ReleaseVersion, c change) (versions []string
 			versions = append(versions, earlier.Release.String())
 		}
 	}
+	for _, x := range h.unmarked {
+		if to < x.Release && x.Release < c.Release && !c.DataAt.IsZero() {
+			versions = append(versions, x.Release.String())
+		}
+	}
 	return versions
 }
 
@@ -127,15 +159,15 @@ type candidate struct {
 	idle bool
 }
 
-// reasonToStay returns why db is not rolled back, or "". named has the user's choice, if any.
-func reasonToStay(db candidate, all []candidate, c change, named []cluster.AppName) string {
+// reasonToStay returns why db is not rolled back, or "". in has the user's choice, if any.
+func reasonToStay(db candidate, all []candidate, c change, in api.DataRollback) string {
 	exact := func(other candidate) bool { return other.log && other.used }
 	switch {
 	case db.cache:
 		return "it is a cache; flush it if its entries depend on the data"
-	case slices.Contains(named, db.name):
+	case slices.Contains(in.Databases, db.name):
 		return ""
-	case len(named) > 0:
+	case len(in.Databases)+len(in.Volumes) > 0:
 		return "it was not named"
 	case c.SwapsData && db.recorded:
 		return ""

@@ -2,21 +2,28 @@ package datarollback
 
 import (
 	"testing"
+	"time"
 
+	"paas/api"
 	"paas/cluster"
 )
 
 // historyFrom reads a letter for each release: new code (c), new code that failed (f), a repeated image (r), a rollback
-// with data (s), or no release command (-).
+// with data (s), no release command (-), an update (u), an update that failed (x), or one of a broken app (y).
 func historyFrom(letters string) history {
 	h, current := history{app: "blog", first: 1}, cluster.ReleaseVersion(0)
 	for i, letter := range letters {
 		x := &cluster.Deployment{Release: cluster.ReleaseVersion(i + 1), From: current, State: cluster.DeploymentFailed, SwapsData: letter == 's'}
-		if letter != 'f' {
+		if letter >= 'u' {
+			x.DataAt, x.Returns = time.Unix(1, 0), letter != 'y'
+		}
+		if letter != 'f' && letter < 'x' {
 			x.State, current = cluster.DeploymentSucceeded, x.Release
 		}
 		if letter != '-' {
 			h.changes = append(h.changes, change{x, letter == 'r'})
+		} else {
+			h.unmarked = append(h.unmarked, x)
 		}
 	}
 	return h
@@ -29,23 +36,27 @@ func TestTheMomentPrecedesTheFirstCommandAfterTheRelease(t *testing.T) {
 		asked, want versions
 		alternative cluster.ReleaseVersion
 	}{
-		"the last deployment":              {history: "ccc", want: versions{2, 3}},
-		"later changes of variables":       {history: "ccrr", want: versions{1, 2}},
-		"an earlier change of variables":   {history: "crc", want: versions{2, 3}},
-		"only changes of variables":        {history: "crr", want: versions{2, 3}},
-		"a failed release":                 {history: "ccf", want: versions{2, 3}},
-		"a failed release, then its fix":   {history: "cfc", want: versions{1, 2}, alternative: 3},
-		"a named release":                  {history: "crc", asked: versions{1, 0}, want: versions{1, 2}, alternative: 3},
-		"a named moment":                   {history: "cfc", asked: versions{0, 3}, want: versions{1, 3}},
-		"a release without a command":      {history: "c-c", asked: versions{1, 0}, want: versions{1, 3}},
-		"an undo":                          {history: "ccs", asked: versions{2, 0}, want: versions{2, 3}},
-		"an undo after a failed release":   {history: "cfs", asked: versions{1, 3}, want: versions{1, 3}},
-		"an undo without a version":        {history: "ccsr"},
-		"new code after a swap":            {history: "crsc", asked: versions{1, 0}, want: versions{1, 2}},
-		"only the first release":           {history: "c"},
-		"no command":                       {history: "---"},
-		"the current release":              {history: "cc", asked: versions{2, 0}},
-		"data that is older than the code": {history: "ccc", asked: versions{2, 2}},
+		"the last deployment":               {history: "ccc", want: versions{2, 3}},
+		"later changes of variables":        {history: "ccrr", want: versions{1, 2}},
+		"an earlier change of variables":    {history: "crc", want: versions{2, 3}},
+		"only changes of variables":         {history: "crr", want: versions{2, 3}},
+		"a failed release":                  {history: "ccf", want: versions{2, 3}},
+		"a failed release, then its fix":    {history: "cfc", want: versions{1, 2}, alternative: 3},
+		"a named release":                   {history: "crc", asked: versions{1, 0}, want: versions{1, 2}, alternative: 3},
+		"a named moment":                    {history: "cfc", asked: versions{0, 3}, want: versions{1, 3}},
+		"a release without a command":       {history: "c-c", asked: versions{1, 0}, want: versions{1, 3}},
+		"an undo":                           {history: "ccs", asked: versions{2, 0}, want: versions{2, 3}},
+		"an undo after a failed release":    {history: "cfs", asked: versions{1, 3}, want: versions{1, 3}},
+		"an undo without a version":         {history: "ccsr"},
+		"new code after a swap":             {history: "crsc", asked: versions{1, 0}, want: versions{1, 2}},
+		"only the first release":            {history: "c"},
+		"an update after harmless failures": {history: "-xxu", want: versions{1, 4}},
+		"the update that broke the app":     {history: "-xxy", want: versions{1, 3}, alternative: 4},
+		"new code after an update":          {history: "-u-"},
+		"a named release before an update":  {history: "-u-", asked: versions{1, 0}, want: versions{1, 2}},
+		"no command":                        {history: "---"},
+		"the current release":               {history: "cc", asked: versions{2, 0}},
+		"data that is older than the code":  {history: "ccc", asked: versions{2, 2}},
 	} {
 		h := historyFrom(c.history)
 		to, x, err := h.choose(c.asked[0], c.asked[1])
@@ -78,7 +89,8 @@ func TestOnlyTheMainDatabasesAreRolledBackByDefault(t *testing.T) {
 		{all: []candidate{db, queue}, undo: true, want: "queue"},
 	} {
 		for _, one := range c.all {
-			if why := reasonToStay(one, c.all, change{Deployment: &cluster.Deployment{SwapsData: c.undo}}, c.named); (why == "") != (one.name == c.want) {
+			why := reasonToStay(one, c.all, change{Deployment: &cluster.Deployment{SwapsData: c.undo}}, api.DataRollback{Databases: c.named})
+			if (why == "") != (one.name == c.want) {
 				t.Errorf("%+v: %s has the reason %q", c, one.name, why)
 			}
 		}

@@ -17,7 +17,7 @@ func (m *Manager) Begin(ctx context.Context, name cluster.AppName, id string, in
 	}
 	if in.To = p.begin.To; in.IfPlan != p.id(m.Store.State()) { // planning takes time
 		return cluster.Conflict("plan_stale", "nothing was rolled back").
-			Because("the preview was not confirmed, or the app or its databases have changed since").
+			Because("the preview was not confirmed, or the app or its databases and volumes have changed since").
 			WithHint("review it again: " + in.Command(name))
 	}
 	leave, err := m.config.Deployer.TryTurn(name, "a rollback with data", cluster.Conflict("deploy_active", "nothing was rolled back"))
@@ -75,8 +75,12 @@ func (m *Manager) Follow(ctx context.Context, report *control.Report, name clust
 func reportPhase(st *cluster.State, report *control.Report, app *cluster.App) {
 	switch r := app.DataRollback; r.Phase {
 	case cluster.DataRestoring:
-		for _, db := range databasesOf(st, r) {
-			if v, err := st.Volume(db.Name, db.Service.RollbackVolume()); err == nil && v.Copy != nil {
+		for _, swap := range r.Swaps {
+			owner := st.AppWithID(swap.Point.Database)
+			if owner == nil {
+				continue
+			}
+			if v := st.SwapSource(r, owner, swap); v != nil && v.Copy != nil {
 				report.Step("Restoring the data while %s keeps running", app.Name)
 				report.Line("to cancel: " + v.CancelAdvice())
 				break
@@ -90,7 +94,9 @@ func reportPhase(st *cluster.State, report *control.Report, app *cluster.App) {
 	case cluster.DataSwapping:
 		report.Step("Swapping data and code")
 	case cluster.DataOpening:
-		report.Step("Starting the databases")
+		if len(databasesOf(st, r)) > 0 {
+			report.Step("Starting the databases")
+		}
 	default:
 		report.Step("Starting %s of %s", app.Current, app.Name)
 	}

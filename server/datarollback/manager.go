@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/services"
@@ -24,10 +25,18 @@ type Databases interface {
 	AwaitOpen(ctx context.Context, db *cluster.App) error
 }
 
+// Volumes has the backups and the users of volumes.
+type Volumes interface {
+	SaveRestorePoint(ctx context.Context, r *control.Report, id cluster.ArchiveID) error
+	MarkBackup(ctx context.Context, v *cluster.Volume, since time.Time) cluster.DataPoint
+	AwaitUsers(ctx context.Context, v *cluster.Volume) error
+}
+
 // Config configures a Manager.
 type Config struct {
 	Deployer  *deploy.Deployer
 	Databases Databases
+	Volumes   Volumes
 	// Spaces returns the file systems of a node.
 	Spaces func(cluster.NodeID) []cluster.Space
 }
@@ -43,12 +52,26 @@ type Manager struct {
 // New returns a Manager. It starts nothing.
 func New(p *control.Plane, c Config) *Manager { return &Manager{Plane: p, config: c} }
 
-// Part returns the leader's loop, and extends the previews of an earlier part.
+// Part returns the leader's loop and the metric, and extends the previews of an earlier part.
 func (m *Manager) Part() control.Part {
 	return control.Part{
 		Leading: []control.Loop{{Name: "rollbacks with data", Run: m.runAll}},
+		Metrics: brokenApps,
 		API:     func(all *api.Services) { m.previews, all.Previews = all.Previews, m },
 	}
+}
+
+// brokenApps returns the metric of the alert data-rollback-needed.
+func brokenApps(st *cluster.State) (all []metric.SampleSet) {
+	now := time.Now()
+	for app := range st.Apps() {
+		if app.Current != 0 && (app.Latest != app.Current || app.DataRollback != nil || app.Updates != nil) {
+			set := metric.SampleSet{Labels: []string{"app", string(app.Name)}}
+			set.Add(metric.AppNeedsDataRollback, metric.BoolValue(st.BrokenBy(app, now) != nil))
+			all = append(all, set)
+		}
+	}
+	return all
 }
 
 // Mark returns the present points of the databases that an app is linked to, except caches.

@@ -72,19 +72,35 @@ func (m *Manager) awaitPhase(ctx context.Context, name cluster.AppName, r *clust
 		m.markAll(ctx, databasesOf(m.Store.State(), r), lastLogTime) // so that the backups have the last writes too
 	case cluster.DataSwapping:
 		for _, swap := range r.Swaps {
-			err = cmp.Or(err, m.Until(ctx, func(st *cluster.State) (bool, error) {
-				return stopped(st, st.AppWithID(swap.Point.Database)), nil
-			}))
+			err = cmp.Or(err, m.Until(ctx, func(st *cluster.State) (bool, error) { return usersStopped(st, swap.Point), nil }))
 		}
 	case cluster.DataOpening:
 		for _, db := range databasesOf(m.Store.State(), r) {
 			err = cmp.Or(err, m.config.Databases.AwaitOpen(ctx, db))
 		}
+		err = cmp.Or(err, m.awaitDependencies(ctx, name, r))
 	default:
 		err = m.awaitStart(ctx, name)
 	}
 	if err != nil {
 		return cmp.Or(context.Cause(ctx), err)
+	}
+	return nil
+}
+
+// awaitDependencies waits for the services whose volumes the app uses over the network. One that shares a volume with the
+// app may need the app to start.
+func (m *Manager) awaitDependencies(ctx context.Context, name cluster.AppName, r *cluster.DataRollback) error {
+	st := m.Store.State()
+	app := st.LookupApp(name)
+	for _, swap := range r.Swaps {
+		v := liveVolume(st, swap.Point)
+		if app == nil || v == nil || !hasVolume(volumesOf(st, app), v) || slices.Contains(usersOf(v), name) {
+			continue
+		}
+		if err := m.config.Volumes.AwaitUsers(ctx, v); err != nil {
+			return fmt.Errorf("%s did not start: %w", v.App, err)
+		}
 	}
 	return nil
 }
@@ -110,7 +126,7 @@ func (m *Manager) awaitStart(ctx context.Context, name cluster.AppName) error {
 
 func databasesOf(st *cluster.State, r *cluster.DataRollback) (all []*cluster.App) {
 	for _, swap := range r.Swaps {
-		if db := st.AppWithID(swap.Point.Database); db != nil {
+		if db := st.AppWithID(swap.Point.Database); db != nil && db.Service != nil {
 			all = append(all, db)
 		}
 	}
@@ -123,11 +139,11 @@ func restored(st *cluster.State, r *cluster.DataRollback) (bool, error) {
 	for _, swap := range r.Swaps {
 		db := st.AppWithID(swap.Point.Database)
 		if db == nil {
-			return false, errors.New("a database was destroyed")
+			return false, errors.New("a database or the app of a volume was destroyed")
 		}
-		v := st.SwapSource(r, db, swap.Point)
+		v := st.SwapSource(r, db, swap)
 		if v == nil {
-			return false, restoreFailure(st, r, db)
+			return false, fmt.Errorf("%s: %s", swap.Point.Describe(db), restoreFailure(st, r, db))
 		}
 		done = done && !v.Incomplete
 	}
@@ -135,14 +151,19 @@ func restored(st *cluster.State, r *cluster.DataRollback) (bool, error) {
 }
 
 // restoreFailure finds the reason in the events, because a copy that has ended leaves no record.
-func restoreFailure(st *cluster.State, r *cluster.DataRollback, db *cluster.App) error {
+func restoreFailure(st *cluster.State, r *cluster.DataRollback, db *cluster.App) string {
 	why := "the volume with the earlier data was destroyed"
 	for e := range st.EventsSince(0) {
 		if e.Action == "copy.failed" && e.App == db.Name && !e.At.Before(r.CreatedAt) {
 			why = e.Text
 		}
 	}
-	return fmt.Errorf("database %s: %s", db.Name, why)
+	return why
+}
+
+func usersStopped(st *cluster.State, p cluster.DataPoint) bool {
+	v := liveVolume(st, p)
+	return v == nil || !slices.ContainsFunc(usersOf(v), func(name cluster.AppName) bool { return !stopped(st, st.LookupApp(name)) })
 }
 
 // stopped reports whether waiting stops no more of app, which may be nil. The swap refuses whatever still matters.

@@ -56,13 +56,19 @@ func (m *Manager) plan(ctx context.Context, name cluster.AppName, in api.DataRol
 	if err := cmp.Or(command.Authorize(st, p.begin), command.CheckLevel(st, p.begin), p.checkApp()); err != nil {
 		return nil, err
 	}
+	if x := st.BrokenBy(app, p.begin.At); x != nil && in.To == 0 && in.Before == 0 {
+		in.Before = x.Release
+	}
 	if p.begin.To, p.change, err = p.history.choose(in.To, in.Before); err != nil {
 		return nil, err
 	}
 	if err := p.planCode(ctx, in); err != nil {
 		return nil, err
 	}
-	if err := p.planData(ctx, in.Databases); err != nil {
+	if err := p.planData(ctx, in); err != nil {
+		return nil, err
+	}
+	if err := p.planRuns(); err != nil {
 		return nil, err
 	}
 	if _, err := releaseplan.Simulate(st, p.begin); err != nil {
@@ -93,6 +99,14 @@ func (p *plan) checkApp() error {
 func (p *plan) id(st *cluster.State) string {
 	sum := sha256.New()
 	_, _ = fmt.Fprintln(sum, p.app.Identity(), p.app.Current, p.app.Latest, p.begin.To, p.change.ID, p.begin.Keep) // never fails
+	for _, run := range p.begin.Runs {
+		_, _ = fmt.Fprintln(sum, run)
+	}
+	for _, v := range p.preview.Data.Volumes {
+		if v.Stays == "" {
+			_, _ = fmt.Fprintln(sum, v.Name, v.Moment.UnixMilli(), v.Kept, v.Others)
+		}
+	}
 	for _, db := range p.preview.Data.Databases {
 		_, _ = fmt.Fprintln(sum, db.Name, db.Moment.UnixMilli(), db.Kept)
 		if db.Stays != "" {
@@ -128,10 +142,7 @@ func (p *plan) planCode(ctx context.Context, in api.DataRollback) (err error) {
 	code.Warnings = slices.DeleteFunc(code.Warnings, func(text string) bool {
 		return text == api.WarningMigrationsStay || text == api.WarningDataStays
 	})
-	code.Release, code.Replaced, code.Downtime = p.app.Latest+1, 0, "the app and its databases restart after the restore"
-	if p.change.SwapsData {
-		code.Downtime = "the app and its databases restart"
-	}
+	code.Release, code.Replaced = p.app.Latest+1, 0
 	for t := range releaseplan.ProcessesOf(p.st, name, p.app.Current) {
 		code.Replaced += p.app.Quantity(t)
 	}
@@ -168,19 +179,19 @@ func (p *plan) candidates() (all []candidate, err error) {
 	return all, err
 }
 
-func (p *plan) planData(ctx context.Context, named []cluster.AppName) error {
+func (p *plan) planData(ctx context.Context, in api.DataRollback) error {
 	all, err := p.candidates()
 	if err != nil {
 		return err
 	}
 	none := refused().WithHint("name a linked database with --database; see: paas links -a " + string(p.app.Name))
-	for _, name := range named {
+	for _, name := range in.Databases {
 		if !slices.ContainsFunc(all, func(db candidate) bool { return db.name == name && !db.cache }) {
 			return none.Because("%.60q is a cache, or is no database that %s is linked to", name, p.app.Name)
 		}
 	}
 	for _, db := range all {
-		entry := api.DatabaseRollback{Name: db.name, Stays: reasonToStay(db, all, p.change, named)}
+		entry := api.DatabaseRollback{Name: db.name, Stays: reasonToStay(db, all, p.change, in)}
 		if entry.Stays == "" {
 			if err := p.addDatabase(ctx, p.st.LookupApp(db.name), &entry); err != nil {
 				return err
@@ -188,8 +199,17 @@ func (p *plan) planData(ctx context.Context, named []cluster.AppName) error {
 		}
 		p.preview.Data.Databases = append(p.preview.Data.Databases, entry)
 	}
+	if p.preview.Downtime = "the app restarts"; len(p.begin.Points) > 0 {
+		p.preview.Downtime = "the app and its databases restart"
+	}
+	if !p.change.SwapsData {
+		p.preview.Downtime += " after the restore"
+	}
+	if err := p.planVolumes(ctx, in); err != nil {
+		return err
+	}
 	if len(p.begin.Points) == 0 {
-		return none.Because("%s uses no managed database that can be rolled back", p.app.Name)
+		return none.Because("%s uses no managed database or volume that can be rolled back", p.app.Name)
 	}
 	return nil
 }
@@ -206,13 +226,11 @@ func (p *plan) addDatabase(ctx context.Context, db *cluster.App, entry *api.Data
 	entry.Others = slices.DeleteFunc(p.st.LinkedTo(db.Name), func(other cluster.AppName) bool {
 		return other == p.app.Name || !p.visible(other)
 	})
-	switch kept := p.st.VolumeByID(db.Name, point.Volume); {
+	switch {
 	case !recorded:
-		err = p.unrestorable(db, "that release did not record it; it was linked or upgraded later, or paas was")
-	case p.change.SwapsData && (kept == nil || kept.Destroyed):
-		err = p.unrestorable(db, "the volume with that data was destroyed, or has been used again")
+		err = p.unrestorable(point, "that release did not record it; it was linked or upgraded later, or paas was")
 	case p.change.SwapsData:
-		err = p.config.Databases.CheckAvailable(p.st, kept)
+		err = p.checkKept(v, point)
 	default:
 		if point.Moment, err = p.momentOf(ctx, db, point); !hasLog(db) {
 			entry.Moment = point.Moment
@@ -224,23 +242,41 @@ func (p *plan) addDatabase(ctx context.Context, db *cluster.App, entry *api.Data
 	return err
 }
 
-func (p *plan) unrestorable(db *cluster.App, why string) error {
-	return refused().Because("%s cannot return to before %s (%s): %s", db.Name, p.change.Release, format.Second(p.change.at()), why).
-		WithHint("choose other databases with --database, or see which times can be restored: paas databases backups " + string(db.Name))
+// checkKept returns an error unless the kept volume of a point can replace v.
+func (p *plan) checkKept(v *cluster.Volume, point cluster.DataPoint) error {
+	kept := p.st.VolumeByID(v.App, point.Volume)
+	if kept == nil || kept.Destroyed {
+		return p.unrestorable(point, "the volume with that data was destroyed, or has been used again")
+	}
+	if err := p.config.Databases.CheckAvailable(p.st, kept); err != nil || kept.Node == v.Node {
+		return err
+	}
+	p.warn("volume %s is copied from node %s first, and stays there", kept.Name, control.NodeName(p.st, kept.Node))
+	return p.config.Databases.CheckAvailable(p.st, v)
+}
+
+func (p *plan) unrestorable(point cluster.DataPoint, why string) error {
+	owner := p.st.AppWithID(point.Database)
+	list := "paas databases backups "
+	if point.Files != "" {
+		list = "paas volumes backups -a "
+	}
+	return refused().Because("%s cannot return to before %s (%s): %s", point.Describe(owner), p.change.Release, format.Second(p.change.at()), why).
+		WithHint("choose other data with --database or --volume, or see which times can be restored: " + list + string(owner.Name))
 }
 
 // momentOf returns the time in the backups of db to restore.
 func (p *plan) momentOf(ctx context.Context, db *cluster.App, point cluster.DataPoint) (time.Time, error) {
 	if point.Moment.IsZero() && hasLog(db) {
-		point.Moment = p.change.CommandAt.Truncate(time.Millisecond)
+		point.Moment = p.change.at().Truncate(time.Millisecond)
 		p.warn("%s did not respond before %s, so its moment is only as exact as the clocks of the nodes", db.Name, p.change.Release)
 	}
 	moment, err := p.config.Databases.Restorable(ctx, point)
 	switch {
 	case err != nil:
-		return moment, p.unrestorable(db, control.FailureText(err))
+		return moment, p.unrestorable(point, control.FailureText(err))
 	case !hasLog(db) && moment.Before(p.history.migratedAt(p.begin.To)):
-		return moment, p.unrestorable(db, fmt.Sprintf("its last backup until then is older than the migrations of %s", p.begin.To))
+		return moment, p.unrestorable(point, fmt.Sprintf("its last backup until then is older than the migrations of %s", p.begin.To))
 	}
 	return moment, nil
 }
@@ -272,7 +308,7 @@ func (p *plan) addWarnings() {
 		p.warn("the data keeps any migrations between %s and %s, which are no longer recorded", p.begin.To, p.history.first)
 	}
 	if later := p.history.alternative(p.change); later != 0 {
-		p.warn("if the release command of %s changed nothing, keep more writes: %s", p.change.Release,
+		p.warn("if %s changed no data, keep more writes: %s", p.change.Release,
 			api.DataRollback{To: p.begin.To, Before: later}.Command(p.app.Name))
 	}
 	for _, db := range p.preview.Data.Databases {
@@ -286,10 +322,9 @@ func (p *plan) addWarnings() {
 	for _, a := range p.st.ActiveRuns(p.app.Name, cluster.ProcessRun) {
 		p.warn("the one-off command %s is stopped, and not started again", a.Instance())
 	}
-	if len(p.st.MountSetOf(p.app.Name).All) > 0 {
-		p.warn("the files in the app's own volumes are not rolled back")
-	}
-	if r, err := p.st.Release(p.app.Name, p.app.Current); err == nil && r.Declaration != nil && !p.change.SwapsData {
+	p.warnOfVolumes()
+	byFile := p.change.DataAt.IsZero() || len(p.begin.Runs) > 0 || p.st.RunsOnce(p.app) // and not by an image update
+	if r, err := p.st.Release(p.app.Name, p.app.Current); err == nil && r.Declaration != nil && !p.change.SwapsData && byFile {
 		p.warn("change the Compose file or its source too, or the next apply runs the migration again")
 	}
 }
@@ -306,8 +341,8 @@ func (p *plan) warnOfOthers(db api.DatabaseRollback) {
 			name = "an app in which you have no role"
 			p.warn("%s is linked to %s too: it keeps its code, and reconnects to that data", name, db.Name)
 		}
-		if other != p.app.Name && slices.ContainsFunc(historyOf(p.st, other).changes, since) {
-			p.warn("%s has run a release command since, whose changes to %s are undone too", name, db.Name)
+		if other != p.app.Name && !p.undoesRunOf(other) && slices.ContainsFunc(historyOf(p.st, other).changes, since) {
+			p.warn("%s has run a release command or an update since, whose changes to %s are undone too", name, db.Name)
 		}
 	}
 }

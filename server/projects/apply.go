@@ -122,7 +122,7 @@ func (p *pass) runIsDue(s *service) bool {
 	app := p.app(s)
 	return s.Declaration != nil && s.Declaration.Once &&
 		!slices.ContainsFunc(app.Jobs[s.processType()].Results, func(r cluster.RunResult) bool {
-			return r.Release == app.Current && r.Status == cluster.RunSucceeded
+			return r.Release == app.Current && r.InEffect()
 		})
 }
 
@@ -150,6 +150,9 @@ func (p *pass) runOnce(ctx context.Context, s *service) error {
 		return true, err
 	})
 	if err != nil || !p.runIsDue(s) {
+		return err
+	}
+	if err := p.config.MarkMigration(ctx, p.report, name); err != nil {
 		return err
 	}
 	run, err := p.config.Jobs.RunJob(ctx, name, t)

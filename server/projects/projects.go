@@ -38,6 +38,8 @@ type Config struct {
 	Deployer  *deploy.Deployer
 	Databases Databases
 	Jobs      Jobs
+	// MarkMigration records a restore point before the run of a service.
+	MarkMigration func(context.Context, *control.Report, cluster.AppName) error
 	// CheckPort refuses a public TCP port that the server listens on.
 	CheckPort func(cluster.PublicPort) error
 	// SaveLast backs up the latest changes of a database that is about to be destroyed.

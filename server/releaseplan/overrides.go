@@ -34,6 +34,7 @@ type Overrides struct {
 	Push         *cluster.RefMove
 	IfLatest     *cluster.ReleaseVersion
 	SourceDigest string
+	RestorePoint *cluster.RestorePoint
 }
 
 // Complete checks o, and adds what the app keeps however its image is deployed: a Compose service has its declaration
@@ -63,6 +64,7 @@ func (o Overrides) Complete(st *cluster.State, app *cluster.App) (Overrides, err
 // addTo sets the fields of a release that come from o.
 func (o Overrides) addTo(st *cluster.State, c *command.CreateRelease) {
 	c.By, c.Declaration, c.Files, c.SourceDigest, c.IfLatest = o.By, o.Declaration, o.Files, o.SourceDigest, o.IfLatest
+	c.RestorePoint = o.RestorePoint
 	c.SetConfig, c.UnsetConfig, c.Mounts, c.Push = o.SetConfig, o.UnsetConfig, o.Mounts, o.Push
 	if o.Declaration != nil && st.Settings().FeatureLevel < cluster.LevelMountOptions {
 		c.Declaration = new(*o.Declaration)

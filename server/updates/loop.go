@@ -209,6 +209,7 @@ func (m *Manager) release(ctx context.Context, id cluster.AppID, x *cluster.Imag
 	if err := m.advance(ctx, id, cluster.UpdateBackingUp, ""); err != nil {
 		return err
 	}
+	began := time.Now()
 	if err := m.backUp(ctx, id); err != nil {
 		return err
 	}
@@ -234,9 +235,10 @@ func (m *Manager) release(ctx context.Context, id cluster.AppID, x *cluster.Imag
 	if err != nil {
 		return err
 	}
-	if _, err := m.proceed(id); err != nil {
+	if app, err = m.proceed(id); err != nil {
 		return err
 	}
+	o.RestorePoint = m.config.Mark(ctx, app, volumesOf(m.Store.State(), app), began)
 	artifact.Prebuilt = x.To.Name
 	return session.Release(control.AsDeveloperOf(ctx, session.App), artifact, o)
 }

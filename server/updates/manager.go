@@ -32,6 +32,8 @@ type Config struct {
 	Pipeline pipeline.Pipeline
 	// BackUp is that of api.BackupService.
 	BackUp func(context.Context, cluster.AppName, cluster.VolumeName, api.BackUp, func(api.Progress)) (*api.DeployResult, error)
+	// Mark returns the restore point of an app whose volumes were backed up since a time, or nil.
+	Mark func(ctx context.Context, app *cluster.App, saved []*cluster.Volume, since time.Time) *cluster.RestorePoint
 	// Open is nil for real registries.
 	Open OpenFunc
 }

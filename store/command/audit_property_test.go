@@ -11,7 +11,7 @@ import (
 
 // unaudited lists the commands that only the platform proposes. They record its observations, plans and internal data.
 var unaudited = []Command{ApplyPlan{}, Observe{}, BeginCommand{}, PutFile{}, DeleteFile{}, AcquireLock{}, ReleaseLock{},
-	NoteAlertsTold{}, EndRestart{}, ExpireBranches{}}
+	NoteAlertsTold{}, EndRestart{}, ExpireBranches{}, RecordRestorePoint{}}
 
 // Every random command that changes something leaves an event with the name of its author.
 func TestEveryUserChangeIsAudited(t *testing.T) {

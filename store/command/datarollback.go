@@ -13,7 +13,7 @@ func notRolledBack() *cluster.Error {
 }
 
 // BeginDataRollback records a rollback with data, and begins to restore the points that are backups. It is refused
-// during a deployment, and while anything else replaces the data of one of the databases. Until it has ended, the app
+// during a deployment, and while anything else replaces the data of one of the points. Until it has ended, the app
 // gets no other release.
 type BeginDataRollback struct {
 	By
@@ -24,6 +24,15 @@ type BeginDataRollback struct {
 	// Keep is as in Rollback.
 	Keep   []string
 	Points []cluster.DataPoint
+	// Runs are the rollback's.
+	Runs []cluster.RunRef `cbor:",omitempty"`
+}
+
+func (c BeginDataRollback) fieldLevel() int {
+	if len(c.Runs) > 0 || slices.ContainsFunc(c.Points, func(p cluster.DataPoint) bool { return p.Files != "" }) {
+		return cluster.LevelOrigins
+	}
+	return 0
 }
 
 func (c BeginDataRollback) authorize(p permission) (err error) {
@@ -43,8 +52,8 @@ func (c BeginDataRollback) apply(d *cluster.Draft) (Outcome, error) {
 	if c.ID == "" || c.To == 0 || len(c.Points) == 0 {
 		return Outcome{}, cluster.Invalid("data_rollback", "the rollback is not valid")
 	}
-	r := &cluster.DataRollback{ID: c.ID, Phase: cluster.DataRestoring, To: c.To, Keep: c.Keep, CreatedBy: c.Actor,
-		CreatedAt: c.At, Returns: hasServingReplica(d.State(), &app) && canServeAgain(d.State(), &app, c.At)}
+	r := &cluster.DataRollback{ID: c.ID, Phase: cluster.DataRestoring, To: c.To, Keep: c.Keep, Runs: c.Runs, CreatedBy: c.Actor,
+		CreatedAt: c.At, Returns: hasServingReplica(d.State(), &app) && d.State().CanServeAgain(&app, c.At)}
 	_, err = releaseAfterSwap(d.State(), &app, r)
 	if err := cmp.Or(noActiveDeployment(d, c.App), CheckLatest(&app, &c.IfLatest), err); err != nil {
 		return Outcome{}, err
@@ -89,38 +98,52 @@ func keepServedData(d *cluster.Draft, a *cluster.Allocation) {
 	}
 }
 
-// prepare checks one database, and begins its restore.
+// prepare checks one database or volume, and begins the copy that it needs.
 func (c BeginDataRollback) prepare(d *cluster.Draft, r *cluster.DataRollback, p cluster.DataPoint) (cluster.DataSwap, error) {
 	s, swap := d.State(), cluster.DataSwap{Point: p}
-	db := s.AppWithID(p.Database)
-	if db == nil || db.Service == nil {
-		return swap, notRolledBack().Because("a database was destroyed")
+	owner := s.AppWithID(p.Database)
+	if owner == nil || (owner.Service == nil) == (p.Files == "") {
+		return swap, ownerDestroyed()
 	}
-	if db.Current == 0 || db.Stops(db.Service.Process()) {
-		return swap, notRolledBack().Because("database %s is stopped", db.Name).WithHint("see: paas status -a " + string(db.Name))
+	old, err := s.Volume(owner.Name, p.LiveVolume(owner))
+	if err := cmp.Or(checkIdle(s, owner, p), err); err != nil {
+		return swap, err
 	}
-	if isRolledBack(s, db) {
-		return swap, notRolledBack().Because("database %s is being rolled back with another app", db.Name).
-			WithHint("wait for that; see: paas events -a " + string(db.Name))
+	swap.Replaces = old.ID
+	fill := cluster.VolumeCopy{ID: swapID(r, swap), Kind: cluster.CopyRestore, From: old.Name, Archive: p.Archive, Moment: p.Moment}
+	kept := s.VolumeByID(owner.Name, p.Volume)
+	if kept != nil && kept.Node != old.Node && s.Settings().FeatureLevel >= cluster.LevelOrigins {
+		swap.Clones, fill.Kind, fill.From, err = true, cluster.CopyClone, kept.Name, checkSwapSource(owner, old, kept)
 	}
-	for _, name := range s.LinkedTo(db.Name) {
+	if err == nil && swap.Fills() {
+		err = applyNested(d, BeginCopy{By: c.By, App: owner.Name, Name: old.Name.ForRollback(), Node: old.Node, Copy: fill})
+	}
+	if err == nil {
+		_, _, err = checkSwap(d, r, swap)
+	}
+	return swap, err
+}
+
+func ownerDestroyed() error {
+	return notRolledBack().Because("a database or the app of a volume was destroyed")
+}
+
+// checkIdle refuses a stopped database, and data that another rollback or a release command is changing.
+func checkIdle(s *cluster.State, owner *cluster.App, p cluster.DataPoint) error {
+	if owner.Service != nil && (owner.Current == 0 || owner.Stops(owner.Service.Process())) {
+		return notRolledBack().Because("database %s is stopped", owner.Name).WithHint("see: paas status -a " + string(owner.Name))
+	}
+	if isRolledBack(s, owner) {
+		return notRolledBack().Because("%s is being rolled back with another app", p.Describe(owner)).
+			WithHint("wait for that; see: paas events -a " + string(owner.Name))
+	}
+	for _, name := range s.LinkedTo(owner.Name) {
 		if x := s.ActiveDeployment(name); x != nil && x.State == cluster.DeploymentReleasing {
-			return swap, notRolledBack().Because("another app that is linked to %s is running its release command", db.Name).
+			return notRolledBack().Because("another app that is linked to %s is running its release command", owner.Name).
 				WithHint("try again when that has finished")
 		}
 	}
-	old, err := s.Volume(db.Name, db.Service.Volume())
-	if err != nil {
-		return swap, err
-	}
-	if swap.Replaces = old.ID; p.Volume == "" {
-		restore := cluster.VolumeCopy{ID: swapID(r, swap), Kind: cluster.CopyRestore, From: old.Name, Archive: p.Archive, Moment: p.Moment}
-		if err := applyNested(d, BeginCopy{By: c.By, App: db.Name, Name: db.Service.RollbackVolume(), Node: old.Node, Copy: restore}); err != nil {
-			return swap, err
-		}
-	}
-	_, _, err = checkSwap(d, r, swap)
-	return swap, err
+	return nil
 }
 
 func putDataRollback(d *cluster.Draft, name cluster.AppName, r *cluster.DataRollback) {
@@ -163,7 +186,7 @@ func (c AdvanceDataRollback) apply(d *cluster.Draft) (Outcome, error) {
 		}
 		r.Phase, r.Resumes = cluster.DataDraining, stopAll(c.By, d, c.App)
 	case r.Phase == cluster.DataDraining:
-		r.Phase, err = cluster.DataSwapping, stopDatabases(c.By, d, r)
+		r.Phase, err = cluster.DataSwapping, stopDataUsers(c.By, d, r)
 	case r.Phase == cluster.DataSwapping:
 		r.Phase, err = cluster.DataOpening, swapDataAndCode(c.By, d, c.App, r)
 	case r.Phase == cluster.DataOpening:
@@ -205,8 +228,9 @@ func endDataRollback(b By, d *cluster.Draft, name cluster.AppName, r *cluster.Da
 			forgetPoint(d, name, swap.Replaces)
 		}
 	}
+	resumeOthers(b, d, r)
 	resume(b, d, d.State().LookupApp(name), r.Resumes)
-	r.Phase, r.Swaps, r.Resumes, r.Keep = cluster.DataEnded, nil, nil, nil
+	r.Phase, r.Swaps, r.Resumes, r.Keep, r.Runs = cluster.DataEnded, nil, nil, nil, nil
 	putDataRollback(d, name, r)
 	if r.Failure != "" {
 		b.record(d, cluster.Event{Action: "rollback.failed", App: name}, r.Failure)
@@ -215,14 +239,14 @@ func endDataRollback(b By, d *cluster.Draft, name cluster.AppName, r *cluster.Da
 	}
 }
 
-// discardRestores destroys the volumes that r has restored, and no database has used.
+// discardRestores destroys the volumes that r has restored, and no replica has used.
 func discardRestores(b By, d *cluster.Draft, r *cluster.DataRollback) {
 	for _, swap := range r.Swaps {
 		db := d.State().AppWithID(swap.Point.Database)
-		if db == nil || swap.Point.Volume != "" {
+		if db == nil || !swap.Fills() {
 			continue
 		}
-		if v := d.State().SwapSource(r, db, swap.Point); v != nil {
+		if v := d.State().SwapSource(r, db, swap); v != nil {
 			_ = applyNested(d, DestroyVolume{By: b, App: db.Name, Name: v.Name}) // a volume in use stays
 		}
 	}
@@ -265,6 +289,19 @@ func isRolledBack(s *cluster.State, db *cluster.App) bool {
 	same := func(swap cluster.DataSwap) bool { return swap.Point.Database == db.Identity() }
 	for a := range s.Apps() {
 		if a.DataRollback.Active() && slices.ContainsFunc(a.DataRollback.Swaps, same) {
+			return true
+		}
+	}
+	return false
+}
+
+// fillsRollback reports whether v is the target of a copy that a rollback with data has begun for a volume of an app.
+func fillsRollback(s *cluster.State, v *cluster.Volume) bool {
+	for a := range s.Apps() {
+		fills := func(swap cluster.DataSwap) bool {
+			return swap.Point.Files != "" && swapID(a.DataRollback, swap) == v.Copy.ID
+		}
+		if a.DataRollback.Active() && slices.ContainsFunc(a.DataRollback.Swaps, fills) {
 			return true
 		}
 	}

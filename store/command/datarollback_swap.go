@@ -14,35 +14,53 @@ func swapID(r *cluster.DataRollback, swap cluster.DataSwap) cluster.CopyID {
 	return cluster.CopyID(r.ID + "-" + string(swap.Replaces))
 }
 
-// checkSwap returns the database and the new volume of a swap, or why it is impossible.
+// checkSwap returns the owner and the new volume of a swap, or why it is impossible.
 func checkSwap(d *cluster.Draft, r *cluster.DataRollback, swap cluster.DataSwap) (*cluster.App, *cluster.Volume, error) {
 	s := d.State()
-	db := s.AppWithID(swap.Point.Database)
-	if db == nil {
-		return nil, nil, notRolledBack().Because("a database was destroyed")
+	owner := s.AppWithID(swap.Point.Database)
+	if owner == nil {
+		return nil, nil, ownerDestroyed()
 	}
-	old, err := s.Volume(db.Name, db.Service.Volume())
-	source := s.SwapSource(r, db, swap.Point)
+	old, err := s.Volume(owner.Name, swap.Point.LiveVolume(owner))
+	if err != nil || old.ID != swap.Replaces {
+		return nil, nil, notRolledBack().Because("%s has failed over, or was moved or restored", swap.Point.Describe(owner))
+	}
+	source := s.SwapSource(r, owner, swap)
+	if err := checkSwapSource(owner, old, source); err != nil {
+		return nil, nil, err
+	}
+	if source.Node != old.Node {
+		return nil, nil, notRolledBack().Because("volume %s is not on the node that runs %s now", source.Name, owner.Name).
+			WithHint("upgrade all servers, then try again")
+	}
+	err = cmp.Or(checkCopySource(s, old), owner.NoUpgrade("nothing was rolled back"))
+	for _, a := range old.Attachments() {
+		if user := s.LookupApp(old.AppOf(a)); user != nil && !isSubjectOf(r, user) {
+			err = cmp.Or(err, noActiveDeployment(d, user.Name))
+		}
+	}
+	if err == nil && owner.Pair != nil {
+		err = checkStandbyReplaceable(s, owner, s.KeptName(owner, old.Name), old.Node)
+	}
+	return owner, source, err
+}
+
+// isSubjectOf reports whether r rolls back the code of app.
+func isSubjectOf(r *cluster.DataRollback, app *cluster.App) bool {
+	return app.DataRollback.Active() && app.DataRollback.ID == r.ID
+}
+
+// checkSwapSource returns an error unless the data of source, which may be nil, can replace that of old.
+func checkSwapSource(owner *cluster.App, old, source *cluster.Volume) error {
 	switch {
-	case err != nil || old.ID != swap.Replaces:
-		err = notRolledBack().Because("database %s has failed over, or was moved or restored", db.Name)
-	case source == nil || source.Attached():
-		err = notRolledBack().Because("the volume with the earlier data of %s was destroyed or is in use", db.Name).
-			WithHint("see which times can be restored: paas databases backups " + string(db.Name))
-	case db.Pair == nil && (&cluster.App{Pair: &cluster.Pair{}}).IsKeptName(source.Name, old.Name):
-		err = notRolledBack().Because("volume %s is of a database with a standby", source.Name).
-			WithHint(fmt.Sprintf("add one first: paas databases standby %s on", db.Name))
-	case source.Node != old.Node:
-		err = notRolledBack().Because("volume %s is not on the node that runs %s now", source.Name, db.Name).
-			WithHint(fmt.Sprintf("a plain rollback brings back the code, but runs its release command again\n"+
-				"copy the data first: paas databases restore %s --in-place --from %s", db.Name, source.Name))
-	default:
-		err = cmp.Or(checkCopySource(s, old), db.NoUpgrade("nothing was rolled back"), noActiveDeployment(d, db.Name))
+	case source == nil || source.Destroyed || source.Attached():
+		return notRolledBack().Because("the volume with the earlier data of %s was destroyed or is in use", owner.Name).
+			WithHint("see which times can be restored: paas volumes backups -a " + string(owner.Name))
+	case owner.Pair == nil && (&cluster.App{Pair: &cluster.Pair{}}).IsKeptName(source.Name, old.Name):
+		return notRolledBack().Because("volume %s is of a database with a standby", source.Name).
+			WithHint(fmt.Sprintf("add one first: paas databases standby %s on", owner.Name))
 	}
-	if err == nil && db.Pair != nil {
-		err = checkStandbyReplaceable(s, db, s.KeptName(db, old.Name), old.Node)
-	}
-	return db, source, err
+	return nil
 }
 
 // stopAll stops an app that has a release, and returns the process types that were running.
@@ -69,8 +87,9 @@ func resume(b By, d *cluster.Draft, app *cluster.App, types []cluster.ProcessTyp
 	}
 }
 
-// stopDatabases also stops each standby, and keeps it from taking over.
-func stopDatabases(b By, d *cluster.Draft, r *cluster.DataRollback) error {
+// stopDataUsers stops the databases, and the other apps' processes that mount a volume. It keeps each standby from
+// taking over.
+func stopDataUsers(b By, d *cluster.Draft, r *cluster.DataRollback) error {
 	for i, swap := range r.Swaps {
 		db, _, err := checkSwap(d, r, swap)
 		if err == nil && db.Pair != nil && db.Pair.Phase != cluster.PairAlone {
@@ -79,13 +98,37 @@ func stopDatabases(b By, d *cluster.Draft, r *cluster.DataRollback) error {
 		if err != nil {
 			return err
 		}
-		r.Swaps[i].Resumes = stopAll(b, d, db.Name)
+		if db.Service != nil {
+			r.Swaps[i].Resumes = stopAll(b, d, db.Name)
+		} else {
+			stopOthers(b, d, r, d.State().VolumeByID(db.Name, swap.Replaces))
+		}
 	}
 	return nil
 }
 
-// swapDataAndCode replaces the volumes and the release at one index, and starts the databases. Afterwards r.Swaps lead
-// back.
+func stopOthers(b By, d *cluster.Draft, r *cluster.DataRollback, v *cluster.Volume) {
+	for _, a := range v.Attachments() {
+		user := d.State().LookupApp(v.AppOf(a))
+		if user == nil || isSubjectOf(r, user) || user.Stops(a.Process) {
+			continue
+		}
+		// It fails only for a process type without a release, which has no replica.
+		if applyNested(d, Stop{By: b, App: user.Name, Types: []cluster.ProcessType{a.Process}}) == nil {
+			r.OthersResume = append(slices.Clip(r.OthersResume), cluster.ProcessRef{App: user.Identity(), Type: a.Process})
+		}
+	}
+}
+
+func resumeOthers(b By, d *cluster.Draft, r *cluster.DataRollback) {
+	for _, p := range r.OthersResume {
+		resume(b, d, d.State().AppWithID(p.App), []cluster.ProcessType{p.Type})
+	}
+	r.OthersResume = nil
+}
+
+// swapDataAndCode replaces the volumes and the release at one index, and starts what stopDataUsers has stopped.
+// Afterwards r.Swaps lead back.
 func swapDataAndCode(b By, d *cluster.Draft, name cluster.AppName, r *cluster.DataRollback) error {
 	var replaced []cluster.DataPoint
 	for i, swap := range r.Swaps {
@@ -93,9 +136,11 @@ func swapDataAndCode(b By, d *cluster.Draft, name cluster.AppName, r *cluster.Da
 		if err != nil {
 			return err
 		}
-		replaced = append(replaced, cluster.DataPoint{Database: swap.Point.Database, Volume: swap.Replaces})
+		replaced = append(replaced, cluster.DataPoint{Database: swap.Point.Database, Files: swap.Point.Files, Volume: swap.Replaces})
 		r.Swaps[i] = cluster.DataSwap{Point: replaced[i], Replaces: source}
 	}
+	resumeOthers(b, d, r)
+	invertRuns(d, r.Runs)
 	x, err := swapRelease(b, d, name, r)
 	if err != nil {
 		return err
@@ -104,24 +149,24 @@ func swapDataAndCode(b By, d *cluster.Draft, name cluster.AppName, r *cluster.Da
 		markReverted(b, d, r)
 		return nil
 	}
-	x.SwapsData, x.Data, r.Deployment = true, replaced, x.ID
+	x.SwapsData, x.Data, x.Runs, r.Deployment = true, replaced, r.Runs, x.ID
 	d.PutDeployment(x)
 	return nil
 }
 
-// swapVolume ends like a restore in place, whose target is already complete. It returns the database's new volume.
+// swapVolume ends like a restore in place, whose target is already complete. It returns the new volume.
 func swapVolume(b By, d *cluster.Draft, r *cluster.DataRollback, swap cluster.DataSwap) (cluster.VolumeID, error) {
 	db, source, err := checkSwap(d, r, swap)
 	if err != nil {
 		return "", err
 	}
-	if source.Incomplete || !db.Stops(db.Service.Process()) {
-		return "", notRolledBack().Because("database %s was started, or its restore is not complete", db.Name)
+	if source.Incomplete || db.Service != nil && !db.Stops(db.Service.Process()) {
+		return "", notRolledBack().Because("%s was started, or its restore is not complete", swap.Point.Describe(db))
 	}
 	target := *source
-	target.Name, target.Incomplete = d.State().KeptName(db, db.Service.Volume()), true
+	target.Name, target.Incomplete = d.State().KeptName(db, swap.Point.LiveVolume(db)), true
 	target.Copy = &cluster.VolumeCopy{ID: swapID(r, swap), Kind: cluster.CopyRestore, InPlaceOf: swap.Replaces,
-		Archive: swap.Point.Archive, Moment: swap.Point.Moment}
+		Source: swap.Point.Volume, Archive: swap.Point.Archive, Moment: swap.Point.Moment}
 	d.PutVolume(target)
 	resume(b, d, db, swap.Resumes)
 	return target.ID, finishInPlace(b, d, &target)
@@ -195,7 +240,7 @@ func markReverted(b By, d *cluster.Draft, r *cluster.DataRollback) {
 			format.Second(found.CreatedAt), format.Second(b.At), d.State().VolumeByID(db.Name, swap.Point.Volume).Name)
 	}
 	x := *found
-	x.State, x.SwapsData, x.Data = cluster.DeploymentFailed, false, nil
+	x.State, x.SwapsData, x.Data, x.Runs = cluster.DeploymentFailed, false, nil, nil
 	x.Failure = &cluster.Failure{Code: "rollout.unhealthy", Message: r.Failure}
 	d.PutDeployment(x)
 	if release, err := d.State().Release(x.App, x.Release); err == nil {

@@ -9,6 +9,7 @@ import (
 func (g *commands) drawDataRollback() Command {
 	return pick[Command](g.t, "data rollback",
 		BeginDataRollback{By: g.by(), App: g.app(), ID: "r", To: 1, IfLatest: 2, Points: []cluster.DataPoint{{Database: cluster.AppID(g.app())}}},
+		RecordRestorePoint{By: g.by(), Deployment: "d-1", Point: cluster.RestorePoint{At: epoch, Data: []cluster.DataPoint{{Files: "data"}}}},
 		AdvanceDataRollback{By: g.by(), App: g.app(), ID: "r", From: cluster.DataRestoring})
 }
 
@@ -25,7 +26,7 @@ func withDataRollback(t *testing.T) (*replica, cluster.VolumeID) {
 	begin.IfLatest = 2
 	r.must(begin)
 	r.refuse(begin, cluster.KindConflict, "deploy_active")
-	target, _ := r.state.Volume("db", postgres.RollbackVolume())
+	target, _ := r.state.Volume("db", postgres.Volume().ForRollback())
 	r.must(AttemptCopy{By: by(8), ID: target.Copy.ID}, FinishCopy{By: by(8), ID: target.Copy.ID, Volume: target.ID})
 	return r, r.primaryVolume()
 }
@@ -73,7 +74,7 @@ func TestAFailureBeforeTheAppStartsLeavesTheDataAsItWas(t *testing.T) {
 		r.must(r.nextPhase("it broke"))
 		r.advanceTo(cluster.DataEnded)
 		live, _ := r.state.Release("blog", r.app("blog").Current)
-		_, gone := r.state.Volume("db", postgres.RollbackVolume())
+		_, gone := r.state.Volume("db", postgres.Volume().ForRollback())
 		if r.primaryVolume() != old || live.RollbackOf == 1 || len(r.app("blog").Stopped)+len(r.app("db").Stopped) > 0 || gone == nil {
 			t.Errorf("%s: %+v\n%+v", phase, r.app("blog"), r.app("db"))
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"paas/cluster"
 )
@@ -67,7 +66,7 @@ func startRelease(b By, d *cluster.Draft, r cluster.Release, push *cluster.RefMo
 	x := cluster.Deployment{
 		ID:  cluster.DeploymentID(fmt.Sprintf("d-%d", d.NextSequence())),
 		App: r.App, Release: r.Version, From: app.Current, State: cluster.DeploymentRolling,
-		CreatedAt: b.At, ProgressAt: b.At, Push: push, Returns: canServeAgain(d.State(), found, b.At),
+		CreatedAt: b.At, ProgressAt: b.At, Push: push, Returns: d.State().CanServeAgain(found, b.At),
 		Canary: without,
 	}
 	if _, ok := r.Processes[cluster.ProcessRelease]; ok {
@@ -289,27 +288,6 @@ func (c CreateRelease) checkCanary() error {
 	return c.Canary.Validate()
 }
 
-// canServeAgain reports whether app's current release is healthy enough to serve again if the next release fails its
-// trial. It is not if its replicas crash: the next release may then be part of a fix, and is kept.
-func canServeAgain(s *cluster.State, app *cluster.App, at time.Time) bool {
-	r, err := s.Release(app.Name, app.Current)
-	if err != nil || s.Settings().FeatureLevel < cluster.LevelTrials {
-		return false
-	}
-	troubled := false
-	for a := range s.ReplicasOf(app.Name) {
-		if a.Release != r.Version || !r.DecidesTrial(a.Type) || a.Desired != cluster.DesiredRun {
-			continue
-		}
-		o := &a.Observed
-		if o.State == cluster.AllocationHealthy && (o.Restarts == 0 || at.Sub(a.HealthyAt) >= cluster.TrialTime) {
-			return true
-		}
-		troubled = troubled || o.Restarts > 0 || o.Bad()
-	}
-	return !troubled
-}
-
 // recordRelapse rolls back the successful deployment that u names, because its release failed its trial. The previous
 // release serves again, with its config. It returns false if that is no longer possible.
 func recordRelapse(b By, d *cluster.Draft, u cluster.DeploymentUpdate) bool {
@@ -389,7 +367,8 @@ func (c BeginCommand) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	x := *found
-	x.CommandAt, x.ProgressAt, x.Data = c.At, c.At, c.Data
+	x.CommandAt, x.ProgressAt = c.At, c.At
+	x.AddPoints(c.Data)
 	d.PutDeployment(x)
 	return Outcome{}, nil
 }

@@ -85,6 +85,7 @@ func everyCommand() []Command {
 		BeginDataRollback{By: by(1), App: "blog", ID: "r", To: 1, Points: []cluster.DataPoint{{Database: "db", Moment: epoch}}},
 		PlaceBuild{By: by(1), ID: "b-1", Builder: cluster.Builder{Arch: "arm64", Node: "n", Name: "h4"}},
 		ResumeBuild{By: by(1), ID: "b-1", Node: "n"}, CloseBuild{By: by(1), ID: "b-1"},
+		RecordRestorePoint{By: by(1), Deployment: "d-1", Point: cluster.RestorePoint{At: epoch}},
 		AdvanceDataRollback{By: by(1), App: "blog", ID: "r", From: cluster.DataRestoring, Failure: "the disk is full"},
 		AdvanceUpdate{By: by(1), App: "blog", Phase: cluster.UpdateSkipped, Reason: "the policy was changed"},
 		AddCatalog{By: by(1), Catalog: testCatalog("acme")}, RemoveCatalog{By: by(1), Name: "acme"},

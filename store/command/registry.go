@@ -162,6 +162,7 @@ const (
 	typeResumeBuild
 	typeCloseBuild
 	typeForgetBucket
+	typeRecordRestorePoint
 	typesEnd // keep last
 )
 
@@ -340,6 +341,7 @@ var registry = [typesEnd]struct {
 
 	typeBeginDataRollback:   {BeginDataRollback{}, 5, appDeveloper},
 	typeAdvanceDataRollback: {AdvanceDataRollback{}, 5, platformOnly},
+	typeRecordRestorePoint:  {RecordRestorePoint{}, 6, platformOnly},
 
 	typePlaceBuild:  {PlaceBuild{}, 5, platformOnly},
 	typeResumeBuild: {ResumeBuild{}, 5, platformOnly},

@@ -55,10 +55,12 @@ type CreateRelease struct {
 	// MovesData marks a release with another database or volume. Once it is live, it is not rolled back automatically.
 	// Judge sets it.
 	MovesData bool `cbor:",omitempty"`
+	// RestorePoint is that of an image update. Without one, the deployment takes those of its migration services.
+	RestorePoint *cluster.RestorePoint `cbor:",omitempty"`
 }
 
 func (c CreateRelease) fieldLevel() int {
-	if hasLinkReferences(c.SetConfig) {
+	if hasLinkReferences(c.SetConfig) || c.RestorePoint != nil {
 		return cluster.LevelOrigins
 	}
 	if r := c.Rollout; r.Rehearse || r.RehearseMaxLock != 0 || r.RehearseOutbound {
@@ -118,6 +120,7 @@ func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
 		Mounts: c.Mounts, CommitInfo: c.CommitInfo,
 	}, c.Push, c.Canary)
 	closeBuild(d, c.Build, out.Deployment)
+	adoptRestorePoints(d, out.Deployment, c.RestorePoint)
 	if c.MovesData {
 		skipTrial(d, out.Deployment)
 	}

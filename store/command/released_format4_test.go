@@ -26,6 +26,17 @@ var addedSinceFormat4 = map[string]string{
 	"command.UnlinkApp.Shared":     "it needs level 6",
 	"command.RenewedValue.Release": "it needs level 6",
 
+	"command.CreateRelease.RestorePoint": "it needs level 6",
+	"command.BeginDataRollback.Runs":     "it needs level 6",
+	"cluster.DataPoint.files":            "the commands with such a point need level 6",
+	"cluster.DataRollback.others_resume": "only a point with files fills it",
+	"cluster.DataRollback.runs":          "it comes from BeginDataRollback.Runs",
+	"cluster.Deployment.runs":            "it comes from BeginDataRollback.Runs",
+	"cluster.RunResult.undone":           "it comes from BeginDataRollback.Runs",
+	"cluster.DataSwap.clones":            "BeginDataRollback checks the level",
+	"cluster.Deployment.data_at":         "it comes from a RestorePoint, which needs level 6",
+	"cluster.Deployment.tolerated":       "only a deployment with data_at gets it",
+
 	"cluster.Join.issuer":        "Downgrade removes it below level 6",
 	"cluster.ManualJob.set_by":   "SetJob fills it from level 6 on",
 	"cluster.Token.issuer":       "Downgrade removes it below level 6",

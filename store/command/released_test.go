@@ -114,7 +114,7 @@ var addedFields = map[string]string{
 	"cluster.App.service":                "only CreateService fills it, which has level 3",
 	"cluster.App.maintenance":            "only SetMaintenance fills it, which has level 3",
 	"cluster.App.stopped":                "only Stop fills it, which has level 3",
-	"cluster.Deployment.returns":         "canServeAgain is false below level 3",
+	"cluster.Deployment.returns":         "CanServeAgain is false below level 3",
 	"cluster.Event.after":                "By.event leaves it out below level 3",
 	"cluster.Event.before":               "By.event leaves it out below level 3",
 	"cluster.Event.request":              "By.event leaves it out below level 3",

@@ -149,6 +149,9 @@ func renewStandby(b By, d *cluster.Draft, target *cluster.Volume) error {
 // inheritSchedule turns on scheduled backups for the target of a restore if the original volume has them.
 func inheritSchedule(b By, d *cluster.Draft, v *cluster.Volume) {
 	s := d.State()
+	if fillsRollback(s, v) { // its swap continues the backups
+		return
+	}
 	original := s.ArchiveOf(v.App, v.Copy.From)
 	if v.Copy.Kind == cluster.CopyRestore && original != nil && original.Scheduled && s.Settings().FeatureLevel >= cluster.LevelDataOwners {
 		// It cannot fail for an app that has an archive already.

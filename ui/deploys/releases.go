@@ -57,7 +57,7 @@ func askRollback(ctx context.Context, v *web.Visit) (*web.View, error) {
 		Text:    []string{"Links stay as they are, and so do the jobs, sizes and health checks that were set here or with the CLI."},
 		Changes: []web.Changes{revertedCommits(a.Current, to, all)}}
 	c.ShowPreview(preview)
-	offerDataRollback(v, c, a, to, all)
+	offerDataRollback(ctx, v, c, a, to, all)
 	offerKeepConfig(v, c, preview)
 	line := fmt.Sprintf("paas rollback %s -a %s", to, a.Name)
 	if keep {

@@ -1,0 +1,163 @@
+package datarollback
+
+import (
+	"context"
+	"reflect"
+	"slices"
+	"time"
+
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/datarefs"
+	"paas/store/command"
+)
+
+// backupTime limits the backups before a migration service.
+const backupTime = 15 * time.Minute
+
+func recordsPoints(st *cluster.State, app *cluster.App) bool {
+	return !st.Temporary(app) && st.Settings().FeatureLevel >= cluster.LevelOrigins
+}
+
+// RestorePoint returns the present points of an app's databases, and those of the volumes in saved that were backed up
+// since a time. It returns nil if none of them has data of the app.
+func (m *Manager) RestorePoint(ctx context.Context, app *cluster.App, saved []*cluster.Volume, since time.Time) *cluster.RestorePoint {
+	st := m.Store.State()
+	if !recordsPoints(st, app) {
+		return nil
+	}
+	point := &cluster.RestorePoint{At: time.Now().UTC(), Data: m.Mark(ctx, app.Name)}
+	own, matters := volumesOf(st, app), len(m.usedDatabases(st, app)) > 0
+	for _, v := range saved {
+		p := m.config.Volumes.MarkBackup(ctx, v, since)
+		switch i := slices.IndexFunc(point.Data, p.SameData); {
+		case p.Moment.IsZero():
+		case p.Files != "":
+			point.Data, matters = append(point.Data, p), matters || hasVolume(own, v)
+		case i >= 0 && point.Data[i].Moment.IsZero(): // its log is not being saved
+			point.Data[i], point.At = p, cluster.Earlier(point.At, p.Moment)
+		}
+	}
+	if !matters {
+		return nil
+	}
+	return point
+}
+
+// usedDatabases returns the databases that the current release refers to, except caches. In doubt, it returns all.
+func (m *Manager) usedDatabases(st *cluster.State, app *cluster.App) []*cluster.App {
+	var used map[cluster.AppName]bool
+	refs, err := datarefs.NewResolver(m.Plane, st, app)
+	if current, missing := st.Release(app.Name, app.Current); err == nil && missing == nil {
+		used, err = refs.Used(current)
+	}
+	return slices.DeleteFunc(linkedDatabases(st, app), func(db *cluster.App) bool {
+		return db.Service.Cache || err == nil && !used[db.Name]
+	})
+}
+
+// MarkMigration records a restore point for a service that is about to run new code once. It first backs up the data
+// that has scheduled backups, but no log. A backup that fails causes only a warning.
+func (m *Manager) MarkMigration(ctx context.Context, r *control.Report, name cluster.AppName) error {
+	st, app, err := m.FindApp(ctx, name)
+	if err != nil || !recordsPoints(st, app) {
+		return err
+	}
+	x := unmarkedDeployment(st, app)
+	if x == nil {
+		return command.CheckReleaseCommand(st, name)
+	}
+	ctx = control.AsPlatform(ctx)
+	began, volumes := time.Now(), volumesOf(st, app)
+	for _, db := range m.usedDatabases(st, app) {
+		if v, err := st.Volume(db.Name, db.Service.Volume()); err == nil && !hasLog(db) {
+			volumes = append(volumes, v)
+		}
+	}
+	m.backUp(ctx, r, volumes)
+	if point := m.RestorePoint(ctx, app, volumes, began); point != nil {
+		_, err = m.Store.Propose(ctx, command.RecordRestorePoint{By: control.Platform(), Deployment: x.ID, Point: *point})
+	}
+	return err
+}
+
+func (m *Manager) backUp(ctx context.Context, r *control.Report, volumes []*cluster.Volume) {
+	ctx, cancel := context.WithTimeout(ctx, backupTime)
+	defer cancel()
+	for _, v := range volumes {
+		if x := m.Store.State().ArchiveOf(v.App, v.Name); x != nil && x.Scheduled {
+			r.Step("Backing up volume %s of %s", v.Name, v.App)
+			if err := m.config.Volumes.SaveRestorePoint(ctx, r, x.ID); err != nil {
+				r.Warn("the backup failed, so a rollback cannot return to this moment: " + control.FailureText(err))
+			}
+		}
+	}
+}
+
+// unmarkedDeployment returns the deployment of a migration service whose next run needs a point, or nil. A repetition of
+// code that has succeeded needs none, and a retry keeps the point from before the failure.
+func unmarkedDeployment(st *cluster.State, app *cluster.App) (found *cluster.Deployment) {
+	for x := range st.Deployments(app.Name) {
+		if x.Release == app.Current {
+			found = x
+		}
+	}
+	current, err := st.Release(app.Name, app.Current)
+	if err != nil || found == nil || current.Declaration == nil {
+		return nil
+	}
+	t, marked := current.Declaration.Type(), false
+	for _, run := range app.Jobs[t].Results {
+		r, err := st.Release(app.Name, run.Release)
+		if run.InEffect() {
+			marked = err == nil && r.Image.Digest == current.Image.Digest && reflect.DeepEqual(r.Files, current.Files) &&
+				slices.Equal(r.Processes[t].Command, current.Processes[t].Command)
+		} else if run.Release == app.Current && !found.DataAt.IsZero() {
+			marked = !run.Undone
+		}
+	}
+	if marked {
+		return nil
+	}
+	return found
+}
+
+// planRuns finds the runs of migration services that the rollback takes back, so that the next apply repeats them.
+func (p *plan) planRuns() error {
+	if p.begin.Runs = slices.Clone(p.change.Runs); p.app.Project == nil {
+		return nil
+	}
+	for _, job := range p.st.MembersInOrder(p.app.Project.Name) {
+		if !p.st.RunsOnce(job) || !p.sharesData(job) {
+			continue
+		}
+		ref := cluster.ProcessRef{App: job.Identity(), Type: cluster.ProcessMain}
+		if len(p.st.ActiveRuns(job.Name, ref.Type)) > 0 {
+			return refused().Because("service %s is running", job.Project.Service).
+				WithHint("wait for it, or stop it; see: paas runs -a " + string(job.Name))
+		}
+		for _, run := range job.Jobs[ref.Type].Results {
+			if run.InEffect() && !run.RecordedAt.Before(p.change.at()) {
+				p.begin.Runs = append(p.begin.Runs, cluster.RunRef{Job: ref, ID: run.ID})
+				p.warn("the changes of service %s since then are undone too", job.Project.Service)
+			}
+		}
+	}
+	return nil
+}
+
+// sharesData reports whether a migration service has a point of data that is rolled back.
+func (p *plan) sharesData(job *cluster.App) bool {
+	swapped := func(point cluster.DataPoint) bool { return slices.ContainsFunc(p.begin.Points, point.SameData) }
+	for x := range p.st.Deployments(job.Name) {
+		if !x.DataAt.IsZero() && slices.ContainsFunc(x.Data, swapped) {
+			return true
+		}
+	}
+	return false
+}
+
+func (p *plan) undoesRunOf(name cluster.AppName) bool {
+	id := p.st.LookupApp(name).Identity()
+	return slices.ContainsFunc(p.begin.Runs, func(run cluster.RunRef) bool { return run.Job.App == id })
+}
