@@ -21,13 +21,14 @@ import (
 
 // backupCost is the cost of one backup or restore.
 type backupCost struct {
-	took, cpu              time.Duration
-	peakBytes, storedBytes int64
+	took, cpu time.Duration
+	// peakBytes is the resident memory. It includes mappedBytes of files such as the program, which is 0 if unknown.
+	peakBytes, mappedBytes, storedBytes int64
 }
 
 func (c backupCost) String() string {
-	return fmt.Sprintf("%6.2f s, %6.2f s CPU, %3d MB memory, %8.2f MB stored", c.took.Seconds(), c.cpu.Seconds(), c.peakBytes/1e6,
-		float64(c.storedBytes)/1e6)
+	return fmt.Sprintf("%6.2f s, %6.2f s CPU, %3d MB resident (%2d mapped), %8.2f MB stored", c.took.Seconds(), c.cpu.Seconds(),
+		c.peakBytes/1e6, c.mappedBytes/1e6, float64(c.storedBytes)/1e6)
 }
 
 func treeBytes(dir string) (sum int64) {
@@ -52,9 +53,13 @@ func (h *host) paasCost(args ...string) (c backupCost) {
 	h.must(h.home, args...)
 	c.took = time.Since(began)
 	c.cpu, _ = h.usage()
-	_, peak, _ := strings.Cut(string(fixture.ReadFile(h.t, process+"status")), "VmHWM:")
-	_, _ = fmt.Sscan(peak, &c.peakBytes)
-	return backupCost{c.took, c.cpu - cpu, c.peakBytes << 10, treeBytes(h.data+"/backups") - stored}
+	status := string(fixture.ReadFile(h.t, process+"status"))
+	bytesOf := func(field string) (n int64) {
+		_, value, _ := strings.Cut(status, field)
+		_, _ = fmt.Sscan(value, &n)
+		return n << 10
+	}
+	return backupCost{c.took, c.cpu - cpu, bytesOf("VmHWM:"), bytesOf("RssFile:"), treeBytes(h.data+"/backups") - stored}
 }
 
 // resticCost includes the time until the result is on disk, for which paas waits too.
@@ -68,7 +73,7 @@ func resticCost(t *testing.T, dir string, args ...string) backupCost {
 	}
 	syscall.Sync()
 	s := cmd.ProcessState
-	return backupCost{time.Since(began), s.UserTime() + s.SystemTime(), s.SysUsage().(*syscall.Rusage).Maxrss << 10,
+	return backupCost{time.Since(began), s.UserTime() + s.SystemTime(), s.SysUsage().(*syscall.Rusage).Maxrss << 10, 0,
 		treeBytes(dir+"/repo") - stored}
 }
 
