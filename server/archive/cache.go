@@ -60,21 +60,20 @@ func (s *Replicator) drains() (drains bool) {
 	return drains && s.cacheBytes() != Unlimited
 }
 
-// cachePolicy decides which pieces a server does not keep. The zero value keeps all.
+// cachePolicy decides which pieces a server needs, if the archive exceeds its cache. With the zero value, it needs all.
 type cachePolicy struct {
 	offsite placeSet
-	// until is the time of the newest piece that does not fit.
-	until int64
+	room    int64
 	// newestLog has the position from which the log continues, even if the next leader cannot reach the bucket.
 	newestLog Piece
 }
 
-// omits reports whether a piece that is in places does not belong on a server. Manifests are small, and always do.
-func (c cachePolicy) omits(p Piece, places placeSet) bool {
-	return places&c.offsite != 0 && p.Until <= c.until && !p.Chunked && p != c.newestLog
+// optional reports whether a server can do without a piece that is in places. It gets no copy of such a piece, because that
+// would mean a download. Manifests are small, and never optional.
+func (c cachePolicy) optional(p Piece, places placeSet) bool {
+	return places&c.offsite != 0 && !p.Chunked && p != c.newestLog
 }
 
-// policyFor returns the policy of a place. A server keeps the newest files, and all that are not off-site.
 func (s *Replicator) policyFor(at place) cachePolicy {
 	offsite := withRole(s.places(), roleOffsite)
 	if offsite == 0 || at.role >= roleOffsite {
@@ -86,19 +85,23 @@ func (s *Replicator) policyFor(at place) cachePolicy {
 	if s.bytesAt(allPlaces) <= room {
 		return cachePolicy{}
 	}
-	pieces, packs := s.index.all(), s.packs.all()
-	for i, j := len(pieces)-1, len(packs)-1; i >= 0 || j >= 0; {
-		var until int64
-		if j < 0 || i >= 0 && pieces[i].Until > packs[j].Until {
-			until, room, i = pieces[i].Until, room-s.index.holdings[i].size, i-1
-		} else {
-			until, room, j = packs[j].Until, room-s.packs.holdings[j].size, j-1
+	return cachePolicy{offsite, room, s.index.summarize().Log}
+}
+
+// surplus returns the oldest optional pieces of a server, without which it is within its limit. The caller holds mu.
+func (s *Replicator) surplus(server placeSet, policy cachePolicy) (evict Pieces) {
+	excess := s.bytesAt(server) - policy.room
+	for i, j := 0, 0; excess > 0 && i+j < len(s.index.pieces)+len(s.packs.pieces); {
+		x, next := &s.packs, &j
+		if j == len(s.packs.pieces) || i < len(s.index.pieces) && s.index.pieces[i].Until < s.packs.pieces[j].Until {
+			x, next = &s.index, &i
 		}
-		if room < 0 {
-			return cachePolicy{offsite, until, s.index.summarize().Log}
+		if p, h := x.pieces[*next], x.holdings[*next]; h.places&server != 0 && policy.optional(p, h.places) {
+			evict, excess = append(evict, p), excess-h.size
 		}
+		*next++
 	}
-	return cachePolicy{}
+	return evict
 }
 
 // Evict deletes the servers' copies that exceed their cache. It does nothing while the Offsite place fails.
@@ -112,10 +115,7 @@ func (s *Replicator) Evict(ctx context.Context) error {
 			return nil
 		}
 		var surplus Pieces
-		evictable := func(p Piece, places placeSet) bool { return places&at.bit != 0 && policy.omits(p, places) }
-		s.at(at, func() {
-			surplus = append(s.packs.newest(replicatePieces, evictable), s.index.newest(replicatePieces, evictable)...)
-		})
+		s.at(at, func() { surplus = s.surplus(at.bit, policy) })
 		for _, p := range surplus {
 			if !s.isOffsite(p) { // that copy was found to be damaged meanwhile, or the bucket was replaced
 				continue

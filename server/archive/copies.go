@@ -91,7 +91,7 @@ func (s *Replicator) missingOf(ctx context.Context, at place, fulls Pieces) (mis
 	}
 	policy, added := s.policyFor(at), map[Piece]bool{}
 	add := func(p Piece) {
-		if h := s.indexOf(p).find(p); h.places != 0 && h.places&at.bit == 0 && !policy.omits(p, h.places) && !added[p] {
+		if h := s.indexOf(p).find(p); h.places != 0 && h.places&at.bit == 0 && !policy.optional(p, h.places) && !added[p] {
 			missing, added[p] = append(missing, file{p, h.size}), true
 		}
 	}
@@ -180,7 +180,7 @@ func (s *Replicator) Needs(ctx context.Context, name string) (needed, known bool
 		return in&at.bit != 0 && in&keeping == 0 && (p.Kind != Pack || used[p] || running || err != nil)
 	}
 	s.at(at, func() {
-		needed, known = len(s.index.newest(1, only))+len(s.packs.newest(1, only)) > 0, !at.listedAt.IsZero() && !running
+		needed, known = s.index.contains(only) || s.packs.contains(only), !at.listedAt.IsZero() && !running
 	})
 	return needed, known
 }

@@ -101,7 +101,7 @@ func transitReserveFor(totalBytes int64) int64 { return reserveFor(totalBytes) /
 // backups that have no other place.
 func (f Folder) SpareBytes() int64 {
 	free, total := diskOf(f.Temp)
-	return free - 2*reserveFor(total)
+	return free - reserveFor(total)*5/2 // a disk counts as tight at twice the reserve
 }
 
 // reservingWriter fails when the disk has only its reserve left.

@@ -127,20 +127,20 @@ func (x *index) summarize() Summary {
 	return *x.summary
 }
 
-// newest returns at most limit pieces that match, the newest first.
-func (x *index) newest(limit int, match func(Piece, placeSet) bool) (found Pieces) {
-	for i := len(x.holdings) - 1; i >= 0 && len(found) < limit; i-- {
-		if match(x.pieces[i], x.holdings[i].places) {
-			found = append(found, x.pieces[i])
+// contains reports whether any piece matches.
+func (x *index) contains(match func(Piece, placeSet) bool) bool {
+	for i, h := range x.holdings {
+		if match(x.pieces[i], h.places) {
+			return true
 		}
 	}
-	return found
+	return false
 }
 
 // missing returns at most limit pieces of a kind that a place should get from others, the newest first.
 func (x *index) missing(place placeSet, kind Kind, limit int, policy cachePolicy) (lacked Pieces) {
 	for i := len(x.holdings) - 1; i >= 0 && len(lacked) < limit; i-- {
-		if at := x.holdings[i].places; at&place == 0 && at != 0 && x.pieces[i].Kind == kind && !policy.omits(x.pieces[i], at) {
+		if at := x.holdings[i].places; at&place == 0 && at != 0 && x.pieces[i].Kind == kind && !policy.optional(x.pieces[i], at) {
 			lacked = append(lacked, x.pieces[i])
 		}
 	}

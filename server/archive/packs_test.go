@@ -25,7 +25,6 @@ func TestALargeBackupBypassesTheDiskAndIsVerifiedBySamples(t *testing.T) {
 	if _, own := w.Bytes(); own > w.cache || err != nil {
 		t.Fatalf("the backup took %d bytes of the server's disk: %v", own, err)
 	}
-	w.cache = 0
 	if w.must(w.Distribute(t.Context(), p, noMeter{}), w.Evict(t.Context())); w.bucket.readBytes > 0 || w.Cached(t.Context(), p) {
 		t.Errorf("%d bytes were downloaded, and the copies are %+v", w.bucket.readBytes, w.Copies())
 	}
