@@ -205,7 +205,7 @@ func (p *pass) checkNoOldData(name string) error {
 		}
 		for _, m := range s.mounts {
 			v, err := p.before.Volume(m.Owner, m.Volume)
-			if owner, _ := p.before.App(m.Owner); err == nil && v.Written && (owner == nil || v.CreatedAt.Before(owner.CreatedAt)) {
+			if err == nil && v.Written && isOfEarlierApp(v, p.before.LookupApp(m.Owner)) {
 				return cluster.Conflict("project", "%s cannot be generated", name).
 					Because("volume %s of the destroyed app %s has data that may need the old value", v.Name, v.App).
 					WithHint(fmt.Sprintf("set %s in .env, or start without the data: paas volumes destroy %s -a %s", name, v.Name, v.App))
@@ -213,6 +213,12 @@ func (p *pass) checkNoOldData(name string) error {
 		}
 	}
 	return nil
+}
+
+// isOfEarlierApp reports whether v predates app, which may be nil. The times alone cannot tell: a service is dated after the
+// others of its project, even if the clock is behind.
+func isOfEarlierApp(v *cluster.Volume, app *cluster.App) bool {
+	return app == nil || v.CreatedAt.Before(app.CreatedAt) && (app.ID == "" || v.Owner != app.ID)
 }
 
 // lostSecrets lists the generated values that are destroyed with an app, although the data of its volumes may need them.
