@@ -151,6 +151,11 @@ func (m *model) recoverFromBucket(cluster.AppName, int) error {
 		return err
 	}
 	lost, before, want := m.servers, m.state(), m.recoverableData()
+	for a := range before.Allocations() {
+		if a.Completed() {
+			m.completed = append(m.completed, m.replicas(a.App)...)
+		}
+	}
 	for _, h := range lost {
 		h.stop()
 	}

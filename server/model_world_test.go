@@ -35,6 +35,8 @@ type model struct {
 	// s3 is nil until the cluster has its bucket.
 	s3     *fakes3.Server
 	bucket BucketSource
+	// completed has the replicas that had exited when their hosts were lost. A recovery does not run them again.
+	completed []mesh.Assignment
 
 	// step is running, and title has the arguments that it has chosen. user makes its requests; nil is the cluster's owner.
 	step  modelStep
@@ -249,6 +251,11 @@ func (m *model) busy() error {
 // replicas returns what the nodes run for an app.
 func (m *model) replicas(app cluster.AppName) (all []mesh.Assignment) {
 	st := m.state()
+	for a := range st.ReplicasOf(app) {
+		if i := slices.IndexFunc(m.completed, func(r mesh.Assignment) bool { return r.ID == a.ID }); i >= 0 && a.Completed() {
+			all = append(all, m.completed[i])
+		}
+	}
 	for _, h := range m.servers {
 		h.agent.mu.Lock()
 		for a := range st.ReplicasOf(app) {
