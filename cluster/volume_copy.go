@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"paas/cluster/radix"
@@ -31,9 +32,11 @@ type CopyPhase string
 
 // The phases of a copy, in their order.
 const (
-	CopyPreparing CopyPhase = "preparing" // nothing was written to the target
-	CopyWriting   CopyPhase = "writing"   // the target may hold a part of the data
-	CopyStarting  CopyPhase = "starting"  // the target is complete, and its service does not run yet
+	CopyPreparing  CopyPhase = "preparing"  // nothing was written to the target
+	CopyPrecopying CopyPhase = "precopying" // a live move copies its volumes while they are in use
+	CopyStopping   CopyPhase = "stopping"   // a live move waits for the end of the replicas that it has stopped
+	CopyWriting    CopyPhase = "writing"    // the target may hold a part of the data
+	CopyStarting   CopyPhase = "starting"   // the target is complete, and its service does not run yet
 )
 
 // MaxCopyAttempts limits how often a copy starts, because the copy itself may be the reason why each leader fails.
@@ -58,6 +61,10 @@ type VolumeCopy struct {
 	Standby string `json:"standby,omitempty"`
 	// InPlaceOf makes a restore, a clone or an import replace that volume. From is then its name.
 	InPlaceOf VolumeID `json:"in_place_of,omitempty"`
+	// Volumes names all volumes of a live move, which may belong to several apps of a project. Each has its own target
+	// with the same ID, and Part is its position in the list.
+	Volumes []VolumeName `json:"volumes,omitempty"`
+	Part    int          `json:"part,omitempty"`
 }
 
 // Replaces returns the volume whose name and attachments the target takes over, or "". c may be nil.
@@ -75,18 +82,30 @@ func (c *VolumeCopy) Replaces() VolumeID {
 // as n.
 func (n VolumeName) KeptStandby() VolumeName { return n + "-b" }
 
-// CopyTarget returns the volume that a copy fills, or nil if the copy has ended.
+// CopyTarget returns the first of CopyTargets, or nil if the copy has ended.
 func (s *State) CopyTarget(id CopyID) *Volume {
-	for v := range s.Volumes() {
-		if v.Copy != nil && v.Copy.ID == id {
-			return v
-		}
+	if all := s.CopyTargets(id); len(all) > 0 {
+		return all[0]
 	}
 	return nil
 }
 
+// CopyTargets returns the volumes that a copy fills, ordered by VolumeCopy.Part. Only a live move has more than one.
+func (s *State) CopyTargets(id CopyID) (all []*Volume) {
+	for v := range s.Volumes() {
+		if v.Copy != nil && v.Copy.ID == id {
+			all = append(all, v)
+		}
+	}
+	slices.SortFunc(all, func(a, b *Volume) int { return a.Copy.Part - b.Copy.Part })
+	return all
+}
+
 // Operation names the copy into v, as in "the move of volume data". v.Copy must be set.
 func (v *Volume) Operation() string {
+	if v.Copy.IsLiveMove() {
+		return "the move of " + VolumeList(v.Copy.Volumes)
+	}
 	if v.Copy.Kind == CopyImport {
 		return fmt.Sprintf("the import into volume %s", v.Copy.From)
 	}
@@ -113,9 +132,13 @@ func (v *Volume) CancelAdvice() string {
 	return fmt.Sprintf("paas volumes destroy %s -a %s --confirm %[1]s", v.Name, v.App)
 }
 
-// CopyObstacle returns why the copy into v can never be finished, or nil. v.Copy must be set.
-func (s *State) CopyObstacle(v *Volume) error {
-	failed := Conflict("volume_used", "%s was rolled back", v.Operation()).WithHint("see: paas events -a " + string(v.App))
+func (v *Volume) rolledBack() *Error {
+	return Conflict("volume_used", "%s was rolled back", v.Operation()).WithHint("see: paas events -a " + string(v.App))
+}
+
+// missingForCopy returns an error if the app, the source or a node of the copy into v is gone.
+func (s *State) missingForCopy(v *Volume) error {
+	failed := v.rolledBack()
 	app, err := s.App(v.App)
 	if err != nil || app.Destroying || v.Copy.Kind == CopyService && !v.Attached() {
 		return failed.Because("%s was destroyed", v.App)
@@ -128,13 +151,22 @@ func (s *State) CopyObstacle(v *Volume) error {
 		if source == nil || source.Destroyed {
 			return failed.Because("volume %s was destroyed", v.Copy.From)
 		}
-		if _, err := s.Node(source.Node); err != nil {
+		if _, err := s.Node(source.Node); err != nil && (source.Written || !v.Copy.IsLiveMove()) {
 			return failed.Because("the node of volume %s was removed", source.Name)
 		}
 	}
-	if v.Copy.Replaces() == "" {
-		return nil
+	return nil
+}
+
+// CopyObstacle returns why the copy into v can never be finished, or nil. v.Copy must be set.
+func (s *State) CopyObstacle(v *Volume) error {
+	if v.Copy.IsLiveMove() {
+		return s.moveObstacle(v)
 	}
+	if err := s.missingForCopy(v); err != nil || v.Copy.Replaces() == "" {
+		return err
+	}
+	failed := v.rolledBack()
 	old := s.VolumeByID(v.App, v.Copy.Replaces())
 	if old == nil || old.Destroyed || v.Copy.InPlaceOf != "" && old.Name != v.Copy.From {
 		return failed.Because("volume %s was destroyed or replaced", v.Copy.From)

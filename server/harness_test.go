@@ -578,6 +578,8 @@ type stubAgent struct {
 	// programs plays databases and migrations unless it is nil. memoryBytes is the node's memory; 0 means 1 GiB.
 	programs    *stubPrograms
 	memoryBytes int64
+	// level is the feature level that it reports; 0 means the current one.
+	level int
 }
 
 type stubReplica struct {
@@ -613,7 +615,7 @@ func (a *stubAgent) connect(ctx context.Context, s *Server) error {
 	}
 	sess, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Calls: a, Heartbeat: a.disk.heartbeat, Volume: a.disk.copy, Logger: slog.New(slog.DiscardHandler), Hello: mesh.Hello{
 		Node: cluster.Node{ID: node.ID, Name: name, Zone: zone, Router: a.node == nil, Apps: true, Address: s.Addr().String(),
-			FeatureLevel: cluster.FeatureLevel, Arch: "amd64", MemoryBytes: cmp.Or(a.memoryBytes, 1<<30), CPUMilli: 4000},
+			FeatureLevel: cmp.Or(a.level, cluster.FeatureLevel), Arch: "amd64", MemoryBytes: cmp.Or(a.memoryBytes, 1<<30), CPUMilli: 4000},
 		Observed: a.observed(nil)}, OnWelcome: func(w mesh.Welcome) { a.welcome.Store(&w) }})
 	if err != nil {
 		return err

@@ -167,6 +167,8 @@ func clusterScenarios() map[string]string {
 			label a build node @blog 3; deploy across leaders; rename; review @ 1; label a build node @ 4;
 			deploy across leaders @shop/web; roll back @blog; label a build node @ 8; deploy across leaders;
 			deploy in a task; change the leader; change the leader @ 1`,
+		"volumes move together": `
+			move two volumes @blog; deploy; roll back; deploy @shop/web; move two volumes @ 7; roll back; apply`,
 		"services and clones fit on small nodes": `
 			restart @blog; restart @staging; apply with a seed @shop/web; review @blog; clone @shop/web 1;
 			restore a volume and attach it; apply with a seed`,

@@ -63,6 +63,7 @@ func startVolumeCopy(t *testing.T, action string) *pendingCopy {
 		_, err := c.CopyVolume(ctx, "blog", "data", api.CopyVolume{Action: action, Name: "copy", Node: string(other.agent.node.ID)}, nil)
 		return err
 	})
+	h.awaitVolume("copy", "is in its last phase", func(v *api.VolumeInfo) bool { return v.Copy.Phase == cluster.CopyWriting })
 	p.source = source
 	return p
 }

@@ -32,6 +32,8 @@ type stubDisk struct {
 	files map[cluster.VolumeID]string
 	// hang lets the next write into a volume hang after its first part, and full lets all fail.
 	hang, full bool
+	// slow keeps the first pass of a move from ending.
+	slow bool
 	// unreadable lets the backups of volumes fail, and breaks lets them fail after their data.
 	unreadable, breaks bool
 	// dump is the backup of a database whose volume has no files. If it is set, the scripts of services succeed.
@@ -98,6 +100,11 @@ func (d *stubDisk) copy(ctx context.Context, in mesh.VolumeRequest, t mesh.Termi
 		return 0, d.file(ctx, in, t)
 	}
 	if !in.Volume.Fresh {
+		if in.Move {
+			if err := d.precopy(ctx, t); err != nil {
+				return 0, err
+			}
+		}
 		var err error
 		content := []byte(cmp.Or(d.read(id), "nothing"))
 		if in.Increment {
@@ -120,7 +127,7 @@ func (d *stubDisk) copy(ctx context.Context, in mesh.VolumeRequest, t mesh.Termi
 	if full {
 		return 0, cluster.Conflict("data_backup", "the disk is full")
 	}
-	files, err := io.ReadAll(mesh.Input(ctx, t))
+	files, err := io.ReadAll(mesh.MoveInput(ctx, t, func() error { return nil }))
 	if hang {
 		<-ctx.Done()
 		return 0, cluster.Errorf(cluster.KindUnavailable, "session", "the session ended")

@@ -25,6 +25,8 @@ func (c *Handler) Volume(ctx context.Context, in mesh.VolumeRequest, t mesh.Term
 	dir, err := c.config.Runtime.VolumeData.VolumeDir(ctx, in.App, in.Volume)
 	switch {
 	case err != nil:
+	case in.Move:
+		err = c.moveVolume(ctx, dir, in.Volume, t)
 	case in.Files != nil:
 		return 0, c.volumeFiles(ctx, dir, in, t)
 	case in.Volume.Fresh:

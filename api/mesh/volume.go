@@ -17,6 +17,8 @@ type VolumeReport struct {
 // VolumeRequest reads or fills a volume, whether or not a replica has it. The data travels as a tar (agent/snapshot).
 type VolumeRequest struct {
 	App cluster.AppName
+	// Move makes the node the source or the destination of a live move. It needs cluster.LevelLiveMoves.
+	Move bool `cbor:",omitempty"`
 	// Volume is created and filled if it is Fresh, and read otherwise.
 	Volume cluster.Mount
 	// Increment reads the volume in the protocol of package increment, from cluster.LevelIncrementalBackups on.

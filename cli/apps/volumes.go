@@ -73,6 +73,10 @@ func VolumeOperation(v *api.VolumeInfo) string {
 	}
 	phase := "preparing"
 	switch v.Copy.Phase {
+	case cluster.CopyPrecopying:
+		phase = "copying to " + v.NodeName + " before stopping the replicas"
+	case cluster.CopyStopping:
+		phase = "stopping the replicas"
 	case cluster.CopyWriting:
 		phase = "copying to " + v.NodeName
 	case cluster.CopyStarting:
@@ -90,9 +94,10 @@ func VolumeOperation(v *api.VolumeInfo) string {
 // PrintOperations prints the operations in progress on volumes, with commands to watch and cancel them. It reports
 // whether there are any.
 func PrintOperations(o *display.Output, volumes ...api.VolumeInfo) (found bool) {
-	for _, v := range volumes {
+	for i, v := range volumes {
 		text := VolumeOperation(&v)
-		if text == "" {
+		sameCopy := func(o api.VolumeInfo) bool { return o.Copy != nil && v.Copy != nil && o.Copy.ID == v.Copy.ID }
+		if text == "" || slices.ContainsFunc(volumes[:i], sameCopy) {
 			continue
 		}
 		found = true

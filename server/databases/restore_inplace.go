@@ -216,6 +216,9 @@ func (r *restoration) loadInPlace(ctx context.Context, progress *control.Report,
 
 // awaitRestart waits until the replicas that use a restored volume are healthy, and until apps can log in to a database.
 func (s backupService) awaitRestart(ctx context.Context, r *control.Report, name cluster.AppName, volume cluster.VolumeName) error {
+	if s.warnOfLostNeighbors(r, name, volume) {
+		return nil
+	}
 	ctx, cancel := context.WithTimeoutCause(ctx, restartWait, fmt.Errorf("it has not started within %s", restartWait))
 	defer cancel()
 	r.Step("Starting %s with the restored data", name)

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -48,7 +50,7 @@ func (s *Manager) runCopy(ctx context.Context, id cluster.CopyID) {
 	follower := s.archives.copies.takeFollower(id)
 	r := control.NewReport(func(p api.Progress) { follower.send(ctx, p) })
 	result := s.retryCopy(ctx, r, id)
-	if result.err != nil && ctx.Err() != nil {
+	if result.err != nil && ctx.Err() != nil || errors.Is(result.err, errCopyStopped) {
 		follower.end(copyResult{err: errCopyStopped})
 		return
 	}
@@ -89,6 +91,9 @@ func (s *Manager) retryCopy(ctx context.Context, r *control.Report, id cluster.C
 		}
 		result = s.attemptCopy(ctx, r, v)
 		now := s.Store.State().CopyTarget(id)
+		if result.err != nil && now == nil && v.Copy.IsLiveMove() { // its next command has noticed the rollback first
+			return copyResult{err: errCopyStopped}
+		}
 		if result.err == nil || now == nil || attempt == cluster.MaxCopyAttempts ||
 			cluster.KindOf(result.err) != cluster.KindUnavailable && now.App == v.App {
 			return result
@@ -119,10 +124,12 @@ func (s *Manager) attemptCopy(ctx context.Context, r *control.Report, v *cluster
 			return false, nil
 		}))
 	})
-	switch v.Copy.Kind {
-	case cluster.CopyService:
+	switch {
+	case v.Copy.IsLiveMove():
+		result = s.archives.moveVolumes(ctx, r, v.Copy.ID)
+	case v.Copy.Kind == cluster.CopyService:
 		result = s.restoreService(ctx, r, v)
-	case cluster.CopyImport:
+	case v.Copy.Kind == cluster.CopyImport:
 		result = s.archives.finishImport(ctx, r, v)
 	default:
 		result = s.archives.copyFiles(ctx, r, v)
@@ -197,7 +204,7 @@ func (a *Backups) transfer(
 		if source == nil {
 			return fmt.Errorf("volume %s was destroyed", c.From)
 		}
-		return a.readVolume(ctx, source, w)
+		return a.readVolume(ctx, source, io.MultiWriter(w, r.Meter(0)))
 	}
 	request := mesh.VolumeRequest{App: target.App, Volume: st.RefOf(target).Mount}
 	return Piped(ctx, read, func(in io.Reader) error {
@@ -208,7 +215,7 @@ func (a *Backups) transfer(
 // copiedText describes the result of a copy into target.
 func copiedText(st *cluster.State, target *cluster.Volume, c cluster.VolumeCopy, backup *restoration) string {
 	if c.Kind == cluster.CopyMove {
-		return fmt.Sprintf("volume %s is now on %s; its old data is kept in volume %s", c.From, control.NodeName(st, target.Node), target.Name)
+		return movedText(st, target)
 	}
 	if c.Kind == cluster.CopyEmpty {
 		return fmt.Sprintf("database %s is empty; its old data is kept, and paas databases restore %[1]s --in-place --from %s brings it back",
@@ -257,10 +264,11 @@ func (a *Backups) awaitCopyable(ctx context.Context, r *control.Report, v *clust
 	}
 }
 
-// absentNode returns an error if the target node, or that of source, is not connected. source may be nil.
+// absentNode returns an error if the target node, or that of source, is not connected. source may be nil, and
+// does not count if it has no node yet.
 func (a *Backups) absentNode(st *cluster.State, target cluster.NodeID, source *cluster.Volume) error {
 	for _, id := range []cluster.NodeID{target, cmp.Or(source, &cluster.Volume{Node: target}).Node} {
-		if !a.connected(id) {
+		if id != "" && !a.connected(id) {
 			return cluster.Errorf(cluster.KindUnavailable, "node", "node %s is not connected", control.NodeName(st, id)).
 				WithHint("check which nodes are up with: paas nodes")
 		}
@@ -294,16 +302,28 @@ func (a *Backups) backupOf(ctx context.Context, c cluster.VolumeCopy) (*restorat
 	return nil, fmt.Errorf("no running server has the backup from %s", format.Second(c.Moment))
 }
 
-// awaitUnused waits until no replica has the volume that v replaces.
+// awaitUnused waits until no replica has a volume that the copy into v replaces.
 func (a *Backups) awaitUnused(ctx context.Context, r *control.Report, v *cluster.Volume) error {
 	for reported := false; ; reported = true {
 		st := a.Store.State()
-		source := st.VolumeByID(v.App, v.Copy.Replaces())
-		if source == nil || st.HolderOf(source) == nil {
+		var source *cluster.Volume
+		var users []string
+		for _, target := range st.CopyTargets(v.Copy.ID) {
+			if old := st.VolumeByID(target.App, target.Copy.Replaces()); old != nil && st.HolderOf(old) != nil {
+				source = old
+				for _, user := range old.Attachments() {
+					if user.Guest = old.AppOf(user); user.Guest == v.App {
+						user.Guest = ""
+					}
+					users = append(users, user.String())
+				}
+			}
+		}
+		if source == nil {
 			return nil
 		}
-		if !reported {
-			r.Step("Stopping %s", source.FirstAttachment())
+		if slices.Sort(users); !reported {
+			r.Step("Stopping %s", strings.Join(slices.Compact(users), ", "))
 		}
 		if err := cmp.Or(a.absentNode(st, v.Node, source), a.AwaitChange(ctx, st, time.Second)); err != nil {
 			return err

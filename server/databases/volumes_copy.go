@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"paas/api"
@@ -65,6 +64,10 @@ func (a *Backups) planCopy(
 	if begin.Node, err = nodeForCopy(st, source, in); err != nil {
 		return begin, nil, err
 	}
+	if in.Action == api.CopyMove {
+		err = a.planMove(st, &begin, source)
+		return begin, nil, err
+	}
 	return begin, backup, a.absentNode(st, begin.Node, st.VolumeByID(app, begin.Copy.Source))
 }
 
@@ -111,48 +114,10 @@ func copyable(st *cluster.State, name cluster.AppName, volume cluster.VolumeName
 		return v, volume.Validate()
 	case err != nil:
 		return nil, err
-	case !v.Written:
+	case !v.Written && in.Action != api.CopyMove:
 		return nil, fmt.Errorf("volume %s has no data yet", volume)
-	case in.Action == api.CopyMove && len(st.ColocatedWith(v)) > 1:
-		return nil, cluster.Conflict("volume_used", "volume %s was not moved", volume).
-			Because("its process types have other volumes, which must be on the same node").
-			WithHint(moveTogetherHint(st, st.ColocatedWith(v), in.Node))
 	}
 	return v, nil
-}
-
-// moveTogetherHint lists the commands that move volumes which must share a node. Their users stop first, because a replica
-// that runs while a volume is detached writes into its container, and those writes are lost.
-func moveTogetherHint(st *cluster.State, volumes []*cluster.Volume, node string) string {
-	if _, err := control.NodeNamed(st, node); err != nil || node == "" {
-		node = "NODE"
-	}
-	var stop, detach, move, attach, apply, start []string
-	add := func(step *[]string, pattern string, args ...any) {
-		if line := fmt.Sprintf(pattern, args...); !slices.Contains(*step, line) {
-			*step = append(*step, line)
-		}
-	}
-	for _, v := range volumes {
-		add(&detach, "paas volumes detach %s -a %s", v.Name, v.App)
-		if v.Written {
-			add(&move, "paas volumes move %s --node %s -a %s", v.Name, node, v.App)
-		}
-		for _, a := range v.Attachments() {
-			user := st.LookupApp(v.AppOf(a))
-			if user != nil && !user.Stops(a.Process) {
-				add(&stop, "paas ps stop %s -a %s", a.Process, user.Name)
-				add(&start, "paas ps start %s -a %s", a.Process, user.Name)
-			}
-			if a.Guest == "" {
-				add(&attach, "paas volumes attach %s %s --process %s -a %s", v.Name, a.Path, a.Process, v.App)
-			} else if user != nil && user.Project != nil { // only a Compose file attaches a volume to another app
-				add(&apply, "paas apply -p %s", user.Project.Name)
-			}
-		}
-	}
-	return "stop what uses them, so that no write is lost, and move them together:\n" +
-		strings.Join(slices.Concat(stop, detach, move, attach, apply, start), "\n")
 }
 
 // nodeForCopy returns the requested node, else the volume's node if it is up, else the node with the most room.
@@ -162,10 +127,7 @@ func nodeForCopy(st *cluster.State, v *cluster.Volume, in api.CopyVolume) (node 
 			return "", err
 		}
 	}
-	if in.Action == api.CopyMove {
-		return node, roomForMove(st, v, node)
-	}
-	if node != "" {
+	if node != "" || in.Action == api.CopyMove {
 		return node, nil
 	}
 	if n, err := st.Node(cmp.Or(v, &cluster.Volume{}).Node); err == nil && n.State == cluster.NodeUp {
@@ -188,6 +150,24 @@ func roomForMove(st *cluster.State, v *cluster.Volume, node cluster.NodeID) erro
 		}
 	}
 	return nil
+}
+
+// warnOfLostNeighbors reports whether a process type with a restored volume cannot start, because another of its volumes
+// is lost. It names the command that restores each of those.
+func (a *Backups) warnOfLostNeighbors(r *control.Report, app cluster.AppName, name cluster.VolumeName) (found bool) {
+	st := a.Store.State()
+	v, err := st.Volume(app, name)
+	if err != nil {
+		return false
+	}
+	for _, other := range st.ColocatedWith(v)[1:] {
+		if other.Node != "" && other.Node != v.Node || a.volumes.Missing(st, other) {
+			found = true
+			r.Warn(fmt.Sprintf("%s cannot start until volume %s is restored too: paas volumes restore %[2]s --in-place -a %[3]s",
+				other.FirstAttachment(), other.Name, other.App))
+		}
+	}
+	return found
 }
 
 // rollBackCopy destroys the target of a copy if that is still incomplete, which also restarts what a move has stopped.

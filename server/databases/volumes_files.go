@@ -159,7 +159,20 @@ func (s volumeFiles) access(ctx context.Context, f fileAccess) (err error) {
 	}
 	request := mesh.VolumeRequest{App: v.App, Volume: st.RefOf(v).Mount, Files: &f.FilesRequest}
 	err = s.sessions.Volume(ctx, v.Node, request, &mesh.Bytes{In: cmp.Or[io.Reader](f.in, strings.NewReader("")), Out: f.out})
+	if err == nil && f.Action == mesh.FilesWrite {
+		err = notReplacedSince(s.Store.State(), v)
+	}
 	return control.Explain(err, refusal, f.app)
+}
+
+// notReplacedSince fails an upload into v during which a move, a restore or an import has begun.
+func notReplacedSince(st *cluster.State, v *cluster.Volume) error {
+	const refusal = "the file may have to be uploaded again"
+	now := st.VolumeByID(st.CurrentName(v.App), v.ID)
+	if now == nil || now.Name != v.Name {
+		return cluster.Conflict("volume_used", refusal).Because("volume %s was moved or replaced during the upload", v.Name)
+	}
+	return notBeingReplaced(st, now, refusal)
 }
 
 func (s volumeFiles) VolumeFiles(

@@ -104,6 +104,13 @@ func (c BeginCopy) authorize(p permission) error {
 	if c.Service != nil {
 		return cmp.Or(c.Service.authorize(p), p.needArchive(c.Copy.Archive))
 	}
+	if named, err := p.state.Volume(c.App, c.Copy.From); err == nil && c.Copy.IsLiveMove() {
+		for _, v := range p.state.VolumesToMove(named, c.Node) {
+			if err := p.needVolume(cluster.RoleDeveloper, v); err != nil {
+				return err
+			}
+		}
+	}
 	return cmp.Or(p.needDeveloper(c.App), p.needArchive(c.Copy.Archive),
 		p.needNamedVolume(cluster.RoleDeveloper, c.App, c.Copy.From),
 		p.needVolume(cluster.RoleDeveloper, p.state.VolumeByID(c.App, c.Copy.Source)),

@@ -163,6 +163,7 @@ const (
 	typeCloseBuild
 	typeForgetBucket
 	typeRecordRestorePoint
+	typeAdvanceMove
 	typesEnd // keep last
 )
 
@@ -273,6 +274,7 @@ var registry = [typesEnd]struct {
 	typeCountLoss:         {CountLoss{}, 4, platformOnly},
 	typeBeginCopy:         {BeginCopy{}, 4, byContent},
 	typeAttemptCopy:       {AttemptCopy{}, 4, platformOnly},
+	typeAdvanceMove:       {AdvanceMove{}, 6, platformOnly},
 	typeFinishCopy:        {FinishCopy{}, 4, platformOnly},
 	typeEndCopy:           {EndCopy{}, 4, byContent},
 

@@ -36,6 +36,8 @@ var addedSinceFormat4 = map[string]string{
 	"cluster.DataSwap.clones":            "BeginDataRollback checks the level",
 	"cluster.Deployment.data_at":         "it comes from a RestorePoint, which needs level 6",
 	"cluster.Deployment.tolerated":       "only a deployment with data_at gets it",
+	"cluster.VolumeCopy.volumes":         "CheckLevel refuses a BeginCopy with it below level 6",
+	"cluster.VolumeCopy.part":            "CheckLevel refuses a BeginCopy with it below level 6",
 
 	"cluster.Join.issuer":        "Downgrade removes it below level 6",
 	"cluster.ManualJob.set_by":   "SetJob fills it from level 6 on",

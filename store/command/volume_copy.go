@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"paas/cluster"
@@ -65,60 +64,13 @@ func (c BeginMove) begin(d *cluster.Draft, prepare func(*cluster.Draft) (Outcome
 	if err != nil {
 		return Outcome{}, err
 	}
-	for other := range d.State().VolumesOf(c.App) {
-		stopsGuest := slices.ContainsFunc(other.GuestsResume, func(a cluster.Attachment) bool { return slices.Contains(v.Shared, a) })
-		if stopsGuest || other.Resumes != "" && v.PathFor(other.Resumes) != "" {
-			return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", c.Name).
-				Because("it is already being moved").
-				WithHint("wait for that move; see: paas volumes -a " + string(c.App))
-		}
+	if err := checkNotMoving(d.State(), v); err != nil {
+		return Outcome{}, err
 	}
 	if _, err := prepare(d); err != nil {
 		return Outcome{}, err
 	}
-	if err := c.stopGuests(d, v); err != nil {
-		return Outcome{}, err
-	}
-	app, err := liveApp(d, c.App)
-	var running []cluster.ProcessType
-	for _, a := range v.Attachments() {
-		if a.Guest == "" && app.Current != 0 && !app.Stops(a.Process) && !slices.Contains(running, a.Process) {
-			running = append(running, a.Process)
-		}
-	}
-	if err != nil || len(running) == 0 {
-		return Outcome{}, err
-	}
-	changeVolume(d, c.App, c.To, func(to *cluster.Volume) {
-		to.Resumes, to.AlsoResumes = running[0], append(to.AlsoResumes, running[1:]...)
-	})
-	return Stop{By: c.By, App: c.App, Types: running}.apply(d)
-}
-
-// stopGuests stops the process types of other apps that mount v, and records them in the target of the move.
-func (c BeginMove) stopGuests(d *cluster.Draft, v *cluster.Volume) error {
-	for _, a := range v.Shared {
-		guest, err := d.State().App(v.AppOf(a))
-		if a.Guest == "" || err != nil || guest.Current == 0 || guest.Stops(a.Process) {
-			continue
-		}
-		if _, err := (Stop{By: c.By, App: a.Guest, Types: []cluster.ProcessType{a.Process}}).apply(d); err != nil {
-			return err
-		}
-		changeVolume(d, c.App, c.To, func(to *cluster.Volume) { to.GuestsResume = append(slices.Clone(to.GuestsResume), a) })
-	}
-	return nil
-}
-
-// resumeVolume starts the process types that were stopped for a move into v.
-func resumeVolume(b By, d *cluster.Draft, v *cluster.Volume) {
-	for _, a := range v.GuestsResume {
-		_, _ = Stop{By: b, App: a.Guest, Types: []cluster.ProcessType{a.Process}, Start: true}.apply(d) // as below
-	}
-	if v.Resumes != "" {
-		// Stop changes nothing if it fails: the app is gone, or the process types were started meanwhile.
-		_, _ = Stop{By: b, App: v.App, Types: append([]cluster.ProcessType{v.Resumes}, v.AlsoResumes...), Start: true}.apply(d)
-	}
+	return c.stopUsers(d, v)
 }
 
 // FinishVolume records that an incomplete volume has all its data. With Replaces it takes over that
@@ -171,7 +123,8 @@ func (c FinishVolume) finish(d *cluster.Draft, verb string) (Outcome, error) {
 
 // BeginCopy creates the incomplete volume Name on Node, and records the copy that the leader has to make into it. A
 // copy that replaces a volume also stops its process types. A copy of kind CopyService creates Service instead, with its
-// volume. For one of kind CopyImport, Name is the incomplete volume Uploaded, which has all data.
+// volume. For one of kind CopyImport, Name is the incomplete volume Uploaded, which has all data. A live move
+// creates a target for each of its volumes, and leaves the stop to AdvanceMove.
 type BeginCopy struct {
 	By
 	App     cluster.AppName
@@ -184,6 +137,9 @@ type BeginCopy struct {
 }
 
 func (c BeginCopy) fieldLevel() int {
+	if c.Copy.IsLiveMove() || c.Copy.Part != 0 {
+		return cluster.LevelLiveMoves
+	}
 	if c.Uploaded != "" || c.Copy.Kind == cluster.CopyImport || c.Copy.Kind == cluster.CopyEmpty {
 		return cluster.LevelImports
 	}
@@ -200,6 +156,8 @@ func (c BeginCopy) apply(d *cluster.Draft) (Outcome, error) {
 	var begin Command = BeginVolume{By: c.By, App: c.App, Name: c.Name, Node: c.Node}
 	c.Copy.Phase, c.Copy.Attempts = cluster.CopyPreparing, 0
 	switch kind := c.Copy.Kind; {
+	case c.Copy.IsLiveMove():
+		return Outcome{}, c.beginLiveMove(d)
 	case kind == cluster.CopyImport:
 		begin, c.Copy.Phase = beginImport(c), cluster.CopyWriting
 	case c.Copy.InPlaceOf != "":
@@ -224,10 +182,14 @@ func (c BeginCopy) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.Copy = &c.Copy })
+	c.recordStart(d)
+	return Outcome{}, nil
+}
+
+func (c BeginCopy) recordStart(d *cluster.Draft) {
 	if v := d.State().CopyTarget(c.Copy.ID); d.State().Settings().FeatureLevel >= cluster.LevelTasks {
 		c.event(d, cluster.Event{Action: "copy.started", App: v.App, Target: string(v.Name), Text: v.Operation() + " started"})
 	}
-	return Outcome{}, nil
 }
 
 // checkCopySource refuses a source that is incomplete, or that another copy is about to replace.
@@ -251,7 +213,8 @@ func unfinishedTarget(s *cluster.State, id cluster.CopyID) (*cluster.Volume, err
 }
 
 // AttemptCopy has to precede each attempt to write the target. If an earlier attempt may have written to it, the target
-// is destroyed and replaced by an empty volume with a new ID. In a restore, Moment is the time of the backup.
+// is destroyed and replaced by an empty volume with a new ID. In a restore, Moment is the time of the backup. A live
+// move returns to its first pass, and starts what it has stopped.
 type AttemptCopy struct {
 	By
 	ID     cluster.CopyID
@@ -263,21 +226,29 @@ func (c AttemptCopy) apply(d *cluster.Draft) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	v, next := *found, *found.Copy
-	if next.Attempts >= cluster.MaxCopyAttempts {
-		return Outcome{}, cluster.Conflict("data_backup", "%s was rolled back", v.Operation()).
-			Because("it was interrupted %d times", next.Attempts).
+	if found.Copy.Attempts >= cluster.MaxCopyAttempts {
+		return Outcome{}, cluster.Conflict("data_backup", "%s was rolled back", found.Operation()).
+			Because("it was interrupted %d times", found.Copy.Attempts).
 			WithHint("check the nodes, and run the command again: paas nodes")
 	}
-	if next.Phase == cluster.CopyWriting {
-		discard(d, found)
-		v.ID = nextVolumeID(d)
-		c.event(d, cluster.Event{Action: "copy.restarted", App: v.App, Target: string(v.Name),
-			Text: v.Operation() + " was interrupted and is restarting"})
+	for _, target := range d.State().CopyTargets(c.ID) {
+		v, next := *target, *target.Copy
+		if next.Phase != cluster.CopyPreparing {
+			discard(d, target)
+			if v.ID = nextVolumeID(d); target.ID == found.ID {
+				c.event(d, cluster.Event{Action: "copy.restarted", App: v.App, Target: string(v.Name),
+					Text: v.Operation() + " was interrupted and is restarting"})
+			}
+		}
+		next.Phase, next.Attempts, next.Moment = cluster.CopyWriting, next.Attempts+1, c.Moment
+		if next.IsLiveMove() {
+			next.Phase = cluster.CopyPrecopying
+			resumeVolume(c.By, d, target)
+			v.ClearResumes()
+		}
+		v.Copy = &next
+		d.PutVolume(v)
 	}
-	next.Phase, next.Attempts, next.Moment = cluster.CopyWriting, next.Attempts+1, c.Moment
-	v.Copy = &next
-	d.PutVolume(v)
 	return Outcome{}, nil
 }
 
@@ -296,7 +267,7 @@ func discard(d *cluster.Draft, found *cluster.Volume) {
 
 // FinishCopy records that Volume, the target of the newest attempt, has all data. A move swaps it with its source and
 // starts the process type that it stopped. The copy ends, unless it restores a service; then it enters the phase
-// CopyStarting.
+// CopyStarting. In a live move, Volume is the first target, and stands for all.
 type FinishCopy struct {
 	By
 	ID     cluster.CopyID
@@ -313,6 +284,9 @@ func (c FinishCopy) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if v.Copy.Replaces() != "" && d.State().Settings().FeatureLevel >= cluster.LevelTasks {
 		recordCopyFinished(c.By, d, v, "")
+	}
+	if v.Copy.IsLiveMove() {
+		return Outcome{}, finishLiveMove(c.By, d, c.ID)
 	}
 	if v.Copy.InPlaceOf != "" {
 		return Outcome{}, finishInPlace(c.By, d, v)
@@ -355,10 +329,11 @@ type EndCopy struct {
 
 func (c EndCopy) apply(d *cluster.Draft) (Outcome, error) {
 	s := d.State()
-	v := s.CopyTarget(c.ID)
-	if v == nil {
+	targets := s.CopyTargets(c.ID)
+	if len(targets) == 0 {
 		return Outcome{}, errUnchanged
 	}
+	v := targets[0]
 	app, err := s.App(v.App)
 	service := err == nil && v.Copy.Kind == cluster.CopyService && v.Attached()
 	if service && app.Current == 0 && s.ActiveDeployment(v.App) != nil {
@@ -379,9 +354,11 @@ func (c EndCopy) apply(d *cluster.Draft) (Outcome, error) {
 			return Outcome{}, nil // it has changed nothing: an app is linked to the service, which the user has to undo
 		}
 	}
-	if v.Incomplete {
-		discard(d, v)
-		resumeVolume(c.By, d, v)
+	for _, v := range targets {
+		if v.Incomplete {
+			discard(d, v)
+			resumeVolume(c.By, d, v)
+		}
 	}
 	return Outcome{}, nil
 }

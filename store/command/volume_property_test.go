@@ -59,7 +59,7 @@ func (g *commands) mounts() *cluster.MountSet {
 
 func (g *commands) drawCopy(app cluster.AppName, name cluster.VolumeName) Command {
 	id := pick[cluster.CopyID](g.t, "copy", "a", "b")
-	switch rapid.IntRange(0, 3).Draw(g.t, "copy command") {
+	switch rapid.IntRange(0, 5).Draw(g.t, "copy command") {
 	case 0:
 		kind := pick(g.t, "kind", cluster.CopyMove, cluster.CopyClone, cluster.CopyRestore, cluster.CopyService)
 		return BeginCopy{By: g.by(), App: app, Name: g.volume(), Node: g.node(), Copy: cluster.VolumeCopy{ID: id, Kind: kind, From: name,
@@ -68,6 +68,11 @@ func (g *commands) drawCopy(app cluster.AppName, name cluster.VolumeName) Comman
 		return AttemptCopy{By: g.by(), ID: id}
 	case 2:
 		return FinishCopy{By: g.by(), ID: id, Volume: cluster.VolumeID(g.id("vol"))}
+	case 3:
+		return BeginCopy{By: g.by(), App: app, Name: "old", Node: g.node(), Copy: cluster.VolumeCopy{ID: id, Kind: cluster.CopyMove, From: name,
+			Volumes: pick(g.t, "volumes", []cluster.VolumeName{name}, []cluster.VolumeName{name, g.volume()})}}
+	case 4:
+		return AdvanceMove{By: g.by(), ID: id, Volume: cluster.VolumeID(g.id("vol")), Phase: pick(g.t, "phase", cluster.CopyStopping, cluster.CopyWriting)}
 	}
 	return EndCopy{By: g.by(), ID: id}
 }
