@@ -1,0 +1,129 @@
+package server
+
+import (
+	"bytes"
+	"maps"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/scripts/fakes3"
+	"paas/server/archive"
+	"paas/server/extract"
+	"paas/server/outgoing"
+)
+
+// offsiteVolume is the volume data of blog, on a server that caches nothing of its bucket.
+type offsiteVolume struct {
+	*host
+	volume *api.VolumeInfo
+	s3     *fakes3.Server
+	from   BucketSource
+}
+
+func newOffsiteVolume(t *testing.T) offsiteVolume {
+	v := offsiteVolume{host: newHost(t), s3: &fakes3.Server{}}
+	v.createApp("blog")
+	v.mustDeploy("blog", procfile("web: ok\n"))
+	v.volume, v.from = v.giveVolume("data"), v.useBucketInMemory(v.s3)
+	v.must(v.set("backup-cache=0"))
+	<-time.After(time.Minute)
+	return v
+}
+
+// backUp returns the files of a new backup when only the bucket has them.
+func (v offsiteVolume) backUp(name string) string {
+	v.t.Helper()
+	files := v.backUpFiles(v.volume, name)
+	<-time.After(time.Minute)
+	if packs, _ := filepath.Glob(v.dir + "/backups/*/*.pack"); len(packs) > 0 {
+		v.t.Fatalf("the server keeps %v", packs)
+	}
+	return files
+}
+
+func (v offsiteVolume) wantBackup(at time.Time, want string) {
+	v.t.Helper()
+	var got strings.Builder
+	if err := v.client.DownloadBackup(v.t.Context(), "blog", "data", api.DownloadBackup{To: at}, &got); err != nil || got.String() != want {
+		v.t.Errorf("the backup holds %.20q, want %.20q: %v", &got, want, err)
+	}
+}
+
+func TestAReplacedBucketIsReadUntilItsBackupsAreCopied(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		v, next := newOffsiteVolume(t), &fakes3.Server{Refuses: ".pack"}
+		want, at := v.backUp("first"), time.Now()
+		v.must(errorOf(v.client.BackUp(t.Context(), "blog", "data", api.BackUp{Action: api.BackUpOff}, nil)))
+		v.useBucketInMemory(next)
+		if storage, err := v.client.BackupStorage(t.Context()); err != nil || !strings.Contains(strings.Join(storage.Warnings, ""), v.from.Bucket.URL) {
+			t.Errorf("the user is not told to keep the bucket: %+v, %v", storage, err)
+		}
+		v.stop()
+		v.start()
+		v.wantBackup(at, want)
+		v.must(v.client.SetBackupStorage(t.Context(), api.BackupStorage{}))
+		<-time.After(time.Minute)
+		if former := v.server.Store.State().BackupSettings().Former; len(former) > 0 || !v.recorded("bucket.released") {
+			t.Errorf("%d buckets are still needed", len(former))
+		}
+		v.wantBackup(at, want)
+	})
+}
+
+func TestPacksThatVanishFromTheBucketAreStoredAgain(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		v := newOffsiteVolume(t)
+		want := v.backUp("first")
+		v.s3.Lock()
+		maps.DeleteFunc(v.s3.Objects, func(key string, _ []byte) bool { return strings.HasSuffix(key, ".pack") })
+		v.s3.Unlock()
+		verify := func() error {
+			return errorOf(v.client.BackUp(t.Context(), "blog", "data", api.BackUp{Action: api.BackUpVerify}, nil))
+		}
+		failure := verify()
+		if all, err := v.client.Archives(t.Context(), "blog"); failure == nil || err != nil || len(all[0].Damaged) == 0 || !all[0].VerifiedAt.IsZero() {
+			t.Errorf("the loss is not reported: %v, %+v, %v", failure, all, err)
+		}
+		<-time.After(6 * time.Minute)
+		v.must(verify())
+		v.wantBackup(time.Time{}, want)
+	})
+}
+
+func TestAVolumeIsExtractedWithoutItsCluster(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		v := newOffsiteVolume(t)
+		good, goodAt := v.backUp("good"), time.Now()
+		<-time.After(time.Second)
+		bad, badAt := v.backUp("bad"), time.Now()
+		<-time.After(time.Second)
+		v.s3.Lock()
+		v.s3.Refuses = ".pack" // the restored volume gets no backup of its own
+		v.s3.Unlock()
+		v.must(errorOf(v.client.CopyVolume(t.Context(), "blog", "data", api.CopyVolume{Action: api.CopyRestore, InPlace: true, To: goodAt}, nil)))
+		<-time.After(2 * time.Minute)
+		v.stop()
+
+		bucket, err := archive.NewBucket(v.from.Bucket, v.from.Secret, outgoing.Guard{Inside: true, Dial: dial})
+		v.must(err)
+		defer bucket.Close()
+		q := extract.Request{Bucket: bucket, Key: v.from.Passphrase, App: "blog"}
+		for to, want := range map[time.Time]string{{}: good, badAt: bad, goodAt: good} {
+			var got bytes.Buffer
+			q.To = to
+			b, err := extract.Find(t.Context(), q)
+			v.must(err)
+			if err := b.Read(t.Context(), &got); err != nil || got.String() != want {
+				t.Errorf("until %v: got %.10q, want %.10q: %v", to, &got, want, err)
+			}
+		}
+		q.To = goodAt.Add(-time.Hour)
+		wantKind(t, errorOf(extract.Find(t.Context(), q)), cluster.KindNotFound, "data_backup")
+		q.To, q.Volume = time.Time{}, "other"
+		wantKind(t, errorOf(extract.Find(t.Context(), q)), cluster.KindNotFound, "data_backup")
+	})
+}
