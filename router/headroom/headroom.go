@@ -17,6 +17,8 @@ const (
 	defaultPercent, maxPercent = 100, 500
 	// A process is busy after busySeconds in which it allocated busyBytes each, until quietSeconds in which it did not.
 	busyBytes, busySeconds, quietSeconds = 1 << 20, 2, 10
+	// growthCheck is how often a busy process looks for a sudden growth of its heap, such as the buffers of a backup.
+	growthCheck = 100 * time.Millisecond
 )
 
 // Run adjusts the collector of the whole process until ctx ends. It does nothing if GOGC is set.
@@ -27,14 +29,27 @@ func Run(ctx context.Context, hostBytes int64) {
 	defer debug.SetGCPercent(defaultPercent)
 	p, current := newPacer(hostBytes), defaultPercent
 	samples := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}}
-	for {
+	read := func() (allocated, live int64) {
+		metrics.Read(samples)
+		return int64(samples[0].Value.Uint64()), int64(samples[1].Value.Uint64() + samples[2].Value.Uint64())
+	}
+	for second := wait.Tick(time.Second); ; {
+		var soon <-chan time.Time
+		if current > defaultPercent {
+			soon = time.After(growthCheck)
+		}
+		percent, release := current, false
 		select {
 		case <-ctx.Done():
 			return
-		case <-wait.Tick(time.Second):
+		case <-soon:
+			if _, live := read(); p.busyPercent(live) < current*3/4 {
+				percent = p.busyPercent(live)
+			}
+		case <-second:
+			second = wait.Tick(time.Second)
+			percent, release = p.next(read())
 		}
-		metrics.Read(samples)
-		percent, release := p.next(int64(samples[0].Value.Uint64()), int64(samples[1].Value.Uint64()+samples[2].Value.Uint64()))
 		if percent != current { // a change stops the world
 			current = percent
 			debug.SetGCPercent(percent)
@@ -76,5 +91,9 @@ func (p *pacer) next(allocated, live int64) (percent int, release bool) {
 	if !p.busy {
 		return defaultPercent, release
 	}
-	return int(min(max(100*p.garbageBytes/max(live, 1), defaultPercent), maxPercent)), false
+	return p.busyPercent(live), false
+}
+
+func (p *pacer) busyPercent(live int64) int {
+	return int(min(max(100*p.garbageBytes/max(live, 1), defaultPercent), maxPercent))
 }
