@@ -151,6 +151,10 @@ func (s BucketSource) read(ctx context.Context, change stateChange, take backupT
 	if st, found.Warnings, err = withLatestArchives(ctx, st, bucket, repository.Key, all); err != nil {
 		return nil, statebackup.Unreadable(err)
 	}
+	for _, former := range st.BackupSettings().Former {
+		found.Warnings = append(found.Warnings, "some backups may still be only in the former bucket "+former.Bucket.URL+
+			"; they are not listed here, but a recovery uses them, so keep that bucket")
+	}
 	if found.Volumes, err = volumesIn(ctx, repository, databases.WithInheritedArchives(st, time.Now(), 0), st); err != nil {
 		return nil, statebackup.Unreadable(err)
 	}

@@ -74,6 +74,20 @@ func TestAReplacedBucketIsReadUntilItsBackupsAreCopied(t *testing.T) {
 	})
 }
 
+func TestARecoveryStillKnowsTheFormerBucket(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		v := newOffsiteVolume(t)
+		v.backUp("first")
+		next := v.useBucketInMemory(&fakes3.Server{Refuses: ".pack"})
+		was := v.server.Store.State()
+		for bucket, want := range map[*cluster.Bucket]int{next.Bucket: 1, v.from.Bucket: 0} {
+			if got := withBucket(was, bucket, cluster.Secret{}).BackupSettings().Former; len(got) != want {
+				t.Errorf("a recovery from %s knows %d former buckets, want %d", bucket.URL, len(got), want)
+			}
+		}
+	})
+}
+
 func TestPacksThatVanishFromTheBucketAreStoredAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		v := newOffsiteVolume(t)

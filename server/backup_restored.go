@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"io"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -83,7 +84,8 @@ func asRestored(st *cluster.State, now time.Time) *cluster.State {
 // withBucket gives a state the bucket that it was read from. That may have a new address or access key.
 func withBucket(st *cluster.State, bucket *cluster.Bucket, secret cluster.Secret) *cluster.State {
 	d, settings := st.Draft(st.Index()), *st.BackupSettings()
-	settings.Bucket, settings.BucketSecret, settings.Former = bucket, secret, nil
+	settings.Bucket, settings.BucketSecret = bucket, secret
+	settings.Former = slices.DeleteFunc(slices.Clone(settings.Former), func(f cluster.FormerBucket) bool { return f.Bucket.URL == bucket.URL })
 	d.PutBackupSettings(&settings)
 	return d.State()
 }

@@ -21,7 +21,7 @@ func (s *Replicator) AddChunks(ctx context.Context, fill func(*chunk.Writer) (Pi
 	}
 	defer s.packing.release()
 	var p Piece
-	sink := &packSink{Replicator: s}
+	sink := &packSink{Replicator: s, patience: maxUploadsWait}
 	config := chunk.Config{Keys: s.chunkKeys, Sink: sink.store, Source: s.readPack, Base: s.newestManifest(ctx, 0),
 		Intact: s.intactPacks()}
 	m, err := chunk.Write(ctx, config, func(w *chunk.Writer) (err error) {
@@ -68,6 +68,8 @@ type packSink struct {
 	bytes, localBytes int64
 	// offsiteFailed is set after a failed upload, so that the following packs do not wait for the same failure.
 	offsiteFailed bool
+	// patience is how much longer the backup waits for uploads while the disk has spare room.
+	patience time.Duration
 }
 
 // uploadAttempts is how often a pack is sent to the Offsite place if the server's disk has no room for it.
@@ -80,10 +82,8 @@ func (k *packSink) store(ctx context.Context, content []byte, urgent bool) (stri
 	k.written, k.bytes = append(k.written, p), k.bytes+int64(len(content))
 	places := k.places()
 	offsite := slices.IndexFunc(places, func(at place) bool { return at.role == roleOffsite })
-	if offsite >= 0 && !urgent && !k.offsiteFailed && k.localBytes+int64(len(content)) > k.cacheBytes() {
-		if k.offsiteFailed = k.upload(ctx, places[offsite], p, content) != nil; !k.offsiteFailed {
-			return p.Name(), nil
-		}
+	if offsite >= 0 && !urgent && k.localBytes+int64(len(content)) > k.cacheBytes() && k.bypassDisk(ctx, places[offsite], p, content) {
+		return p.Name(), nil
 	}
 	size, failure := k.config.Folder.write(k.config.ID, &p, reserveFor, func(w io.Writer) error {
 		_, err := w.Write(content)
@@ -106,6 +106,29 @@ func (k *packSink) store(ctx context.Context, content []byte, urgent bool) (stri
 			return "", errors.Join(failure, fmt.Errorf("%s: %w", places[offsite].name, err))
 		}
 	}
+}
+
+// A slow bucket must not make a backup exceed its time limit, or hold up one whose app is about to be frozen. So these limit the
+// wait for one upload and for all, after which packs stay on the disk until Replicate.
+const maxUploadWait, maxUploadsWait = 10 * time.Second, 30 * time.Minute
+
+// bypassDisk tries to store a pack only off-site.
+func (k *packSink) bypassDisk(ctx context.Context, offsite place, p Piece, content []byte) (stored bool) {
+	if k.config.Folder.SpareBytes() < int64(len(content)) {
+		k.offsiteFailed = k.offsiteFailed || k.upload(ctx, offsite, p, content) != nil
+		return !k.offsiteFailed
+	}
+	if k.patience <= 0 {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, maxUploadWait)
+	defer cancel()
+	began := time.Now()
+	err := k.upload(ctx, offsite, p, content)
+	if k.patience -= time.Since(began); err != nil {
+		k.patience = 0
+	}
+	return err == nil
 }
 
 func (k *packSink) upload(ctx context.Context, to place, p Piece, content []byte) error {

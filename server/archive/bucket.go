@@ -90,11 +90,15 @@ func (b *Bucket) Open(ctx context.Context, id cluster.ArchiveID, p Piece) (io.Re
 	return body, readError(err)
 }
 
+var errArchived = errors.New("the bucket has moved it to archival storage")
+
 // readError translates the responses that describe the object itself.
 func readError(err error) error {
 	switch e := minio.ToErrorResponse(err); {
 	case e.Code == minio.NoSuchKey:
 		return fs.ErrNotExist
+	case e.Code == "InvalidObjectState":
+		return errArchived
 	case e.StatusCode == http.StatusRequestedRangeNotSatisfiable:
 		return chunk.ErrDamaged
 	}

@@ -62,7 +62,7 @@ func (s *Replicator) drains() (drains bool) {
 
 // cachePolicy decides which pieces a server needs, if the archive exceeds its cache. With the zero value, it needs all.
 type cachePolicy struct {
-	offsite placeSet
+	offsite placeSet // with the Former places, whose pieces go directly to the Offsite one
 	room    int64
 	// newestLog has the position from which the log continues, even if the next leader cannot reach the bucket.
 	newestLog Piece
@@ -75,8 +75,8 @@ func (c cachePolicy) optional(p Piece, places placeSet) bool {
 }
 
 func (s *Replicator) policyFor(at place) cachePolicy {
-	offsite := withRole(s.places(), roleOffsite)
-	if offsite == 0 || at.role >= roleOffsite {
+	places := s.places()
+	if withRole(places, roleOffsite) == 0 || at.role >= roleOffsite {
 		return cachePolicy{}
 	}
 	room := s.cacheBytes()
@@ -85,7 +85,7 @@ func (s *Replicator) policyFor(at place) cachePolicy {
 	if s.bytesAt(allPlaces) <= room {
 		return cachePolicy{}
 	}
-	return cachePolicy{offsite, room, s.index.summarize().Log}
+	return cachePolicy{withRole(places, roleOffsite, roleFormer), room, s.index.summarize().Log}
 }
 
 // surplus returns the oldest optional pieces of a server, without which it is within its limit. The caller holds mu.
@@ -117,7 +117,7 @@ func (s *Replicator) Evict(ctx context.Context) error {
 		var surplus Pieces
 		s.at(at, func() { surplus = s.surplus(at.bit, policy) })
 		for _, p := range surplus {
-			if !s.isOffsite(p) { // that copy was found to be damaged meanwhile, or the bucket was replaced
+			if !s.isAt(p, roleOffsite) { // that copy was found to be damaged meanwhile, or the bucket was replaced
 				continue
 			}
 			if err := s.removeFrom(ctx, at, p); err != nil {
@@ -128,9 +128,10 @@ func (s *Replicator) Evict(ctx context.Context) error {
 	})
 }
 
-func (s *Replicator) isOffsite(p Piece) bool {
+// isAt reports whether a place with one of roles has a piece.
+func (s *Replicator) isAt(p Piece, roles ...role) bool {
 	return slices.ContainsFunc(s.places(), func(at place) bool {
 		_, ok := s.has(at, p)
-		return ok && at.role == roleOffsite
+		return ok && slices.Contains(roles, at.role)
 	})
 }

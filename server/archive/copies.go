@@ -124,6 +124,9 @@ func (s *Replicator) copyTo(ctx context.Context, at place, p Piece) error {
 	if _, ok := s.has(at, p); ok {
 		return nil
 	}
+	if at.role < roleOffsite && s.isAt(p, roleFormer) && !s.isAt(p, roleOwn, roleServer) && s.config.Folder.SpareBytes() < 0 {
+		return errors.New("the disk has no room for the backups in the former bucket") // new backups need the rest
+	}
 	file, size, err := s.open(ctx, p)
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -104,6 +105,52 @@ func TestAFailedBackupLeavesNoPacks(t *testing.T) {
 			t.Errorf("of %d bytes, %d are left: %v", during, after, err)
 		}
 	})
+}
+
+// faultyPacks is a Location whose uploads hang, and whose packs are on a bad sector.
+type faultyPacks struct{ Location }
+
+func (faultyPacks) Put(ctx context.Context, _ cluster.ArchiveID, _ Piece, _ io.Reader, _ int64) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+func (f faultyPacks) Open(ctx context.Context, id cluster.ArchiveID, p Piece) (io.ReadCloser, error) {
+	if p.Kind == Pack {
+		return nil, syscall.EIO
+	}
+	return f.Location.Open(ctx, id, p)
+}
+
+func TestAnUnreadablePackIsStoredAgainWithoutWaitingForASlowBucket(t *testing.T) {
+	dir := memoryDir(t)
+	synctest.Test(t, func(t *testing.T) {
+		w, data := newWorld(t, dir, 0), noise(6, 1000)
+		first := w.backUp(data)
+		w.config.Others = func() map[string]Location { return map[string]Location{"bucket": Offsite{faultyPacks{w.bucket}}} }
+		if err := w.Verify(t.Context(), nil); !errors.Is(err, syscall.EIO) || !w.Damaged(first) {
+			t.Errorf("verify: %v", err)
+		}
+		began := time.Now()
+		second, err := w.add(data, func() error { return nil })
+		if err != nil || time.Since(began) != maxUploadWait || !w.Cached(t.Context(), second) {
+			t.Errorf("the backup took %v: %v", time.Since(began), err)
+		}
+	})
+}
+
+func TestServersDoNotDownloadAFormerBucketOnItsWayToTheNext(t *testing.T) {
+	w, next := newWorld(t, t.TempDir(), 0), &flakyBucket{objects: map[string]*object{}}
+	p := w.backUp(noise(7, 1000))
+	w.config.Others = func() map[string]Location {
+		return map[string]Location{"bucket": Former{w.bucket}, "next": Offsite{next}}
+	}
+	for _, next.failAfter = range []int{0, -1} {
+		err := replicate(t.Context(), w.Replicator)
+		if needed, _ := w.Needs(t.Context(), "bucket"); needed != (next.failAfter == 0) || w.Cached(t.Context(), p) {
+			t.Errorf("the copies are %+v: %v", w.Copies(), err)
+		}
+	}
 }
 
 func TestSmallArchivesAreCachedCompletely(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"syscall"
 	"time"
 
 	"paas/cluster"
@@ -50,6 +51,10 @@ func isLost(err error) bool {
 func (s *Replicator) noteRead(at place, p Piece, err error) error {
 	if err == nil {
 		return nil
+	}
+	// Such a pack has to be stored again. A manifest gets the benefit of the doubt, because its packs depend on it.
+	if p.Kind == Pack && (errors.Is(err, syscall.EIO) || errors.Is(err, errArchived)) {
+		err = fmt.Errorf("%w, which counts as a %w", err, chunk.ErrDamaged)
 	}
 	s.at(at, func() {
 		if _, listed := s.indexOf(p).has(at.bit, p); isLost(err) {

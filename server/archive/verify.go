@@ -83,7 +83,8 @@ func (s *Replicator) verifyAt(ctx context.Context, at place, pieces Pieces) (fir
 		if _, ok := s.has(at, p); !ok { // it has expired or was evicted meanwhile
 			continue
 		}
-		if first = cmp.Or(first, s.noteRead(at, p, err)); err != nil && !isLost(err) {
+		err = s.noteRead(at, p, err)
+		if first = cmp.Or(first, err); err != nil && !isLost(err) {
 			break
 		}
 	}
