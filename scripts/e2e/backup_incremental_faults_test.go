@@ -63,11 +63,19 @@ func TestFaultExtractedPostgresStartsWithoutPaas(t *testing.T) {
 	bucket := h.useMemoryBucket()
 	h.must(h.home, "databases", "create", "postgres", "db")
 	h.must(h.home, "databases", "backup", "db")
+	// An archive recovery begins a new timeline, as a failover does.
+	h.inService("db", "", `cd "$(dirname "$(find /var/lib/postgresql -name postgresql.auto.conf)")"
+		echo "restore_command = 'false'" >>postgresql.auto.conf; install -o postgres /dev/null recovery.signal`)
+	h.must(h.home, "restart", "-a", "db")
+	h.prints("00000002", "databases", "console", "db", "--", "-Atc", "select left(pg_walfile_name(pg_current_wal_lsn()), 8)")
 	h.sql("db", "create table notes as select n from generate_series(1, 400000) n") // only the WAL has it, in several segments
 	h.archivedUntil("db", time.Now())
 	h.extract(bucket, "db", "pgdata")
+	label, _, _ := h.shell(h.home, "cat pgdata/backup_label")
+	contains(t, "the full backup", label, "START TIMELINE: 1")
 	out, errs, _ := h.shell(h.home, `tar -c pgdata | docker run --rm -i --network none -u postgres -w /tmp --entrypoint sh postgres:17-trixie -ec '
-		tar -x; pg_ctl -D pgdata -w start >&2; psql -d app -Atc "select count(*) from notes"'`)
+		tar -x; pg_ctl -D pgdata start >&2; until pg_isready -q; do pg_ctl -D pgdata status >/dev/null; sleep 0.2; done
+		psql -d app -Atc "select count(*) from notes"'`)
 	if strings.TrimSpace(out) != "400000" {
 		t.Errorf("Postgres printed %s%s", out, errs)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path"
 	"strconv"
@@ -27,7 +28,7 @@ func Unpack(dir string, from io.Reader) error {
 		start, err := in.Peek(1)
 		switch {
 		case errors.Is(err, io.EOF):
-			return nil
+			return prepareRecovery(root)
 		case err != nil:
 		case start[0] == 0: // the padding after a tar
 			_, err = in.Discard(512)
@@ -38,6 +39,25 @@ func Unpack(dir string, from io.Reader) error {
 			return err
 		}
 	}
+}
+
+// prepareRecovery makes Postgres replay all of the WAL when it starts, without a standby. A plain start would stop at a failover.
+func prepareRecovery(root *os.Root) error {
+	if _, err := root.Stat("PG_VERSION"); err != nil {
+		return nil // it is another kind
+	}
+	timeline := "current"
+	if all, _ := fs.Glob(root.FS(), "pg_wal/*.history"); len(all) > 0 { // the pattern is valid, and the result sorted
+		timeline = "0x" + strings.TrimSuffix(path.Base(all[len(all)-1]), ".history")
+	}
+	settings, err := root.OpenFile("postgresql.auto.conf", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	if err != nil {
+		return err
+	}
+	// When the restore_command fails, Postgres reads pg_wal.
+	_, err = fmt.Fprintf(settings, "\nrestore_command = 'exit 1'\nrecovery_target_timeline = '%s'\nhot_standby = off\n"+
+		"synchronous_standby_names = ''\n", timeline)
+	return errors.Join(err, settings.Close(), root.WriteFile("recovery.signal", nil, 0o600))
 }
 
 func unpackTar(root *os.Root, entries *tar.Reader) error {
