@@ -14,7 +14,8 @@ import (
 func InheritedBy(st *cluster.State, v *cluster.Volume) []*cluster.Archive {
 	app, err := st.App(v.App)
 	all := slices.DeleteFunc(ArchivesOf(st, v.App), func(x *cluster.Archive) bool {
-		return err != nil || x.Inherited == nil || x.Inherited.Volume == "" || x.Volume != v.Name || x.CreatedAt.Before(app.CreatedAt)
+		return err != nil || x.Inherited == nil || x.Inherited.Volume == "" || x.Volume != v.Name ||
+			x.CreatedAt.Before(app.CreatedAt) && st.IsLeftoverArchive(x) // a clock may have been set back
 	})
 	slices.Reverse(all)
 	return all

@@ -55,7 +55,7 @@ func (k *archiveKeeper) testRestore(ctx context.Context, report *control.Report)
 	var proven time.Time
 	damaged := verify(limited, r.pieces)
 	if result, err = r.reporting(report).check(limited); errors.Is(err, errNoTrial) {
-		err = damaged
+		err = cmp.Or(damaged, needsTrial(k.record(), report != nil))
 	}
 	if err == nil { // with any intact copy
 		proven = r.pieces[0].Time()
@@ -76,6 +76,16 @@ func (k *archiveKeeper) testRestore(ctx context.Context, report *control.Report)
 
 // errNoTrial accompanies the result of a restore test that relies on the checksums alone.
 var errNoTrial = errors.New("the backup was not restored")
+
+// needsTrial returns an error if checksums are too little proof: the last test of a database has failed, perhaps in its trial
+// restore, and no user has asked for this one.
+func needsTrial(x *cluster.Archive, requested bool) error {
+	if requested || x.Service == nil || x.Rehearsal == nil || !x.Rehearsal.Failed {
+		return nil
+	}
+	return fmt.Errorf("an earlier test failed, and the node has no room for a trial restore; to rely on the checksums: "+
+		"paas databases backup %s --verify", x.App)
+}
 
 func (r *restoration) check(ctx context.Context) (result string, err error) {
 	switch full := r.pieces[0]; {

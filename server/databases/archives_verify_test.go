@@ -26,3 +26,10 @@ func TestRehearsalsAreWeeklyUnlessTheyFail(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAUserLetsChecksumsClearAFailedTrial(t *testing.T) {
+	failed := &cluster.Archive{Service: &cluster.Service{}, Rehearsal: &cluster.Rehearsal{Failed: true}}
+	if needsTrial(failed, false) == nil || needsTrial(failed, true) != nil || needsTrial(&cluster.Archive{Service: failed.Service}, false) != nil {
+		t.Error("checksums must suffice, except for a scheduled test after a failed one")
+	}
+}

@@ -50,7 +50,7 @@ func unscheduled(st *cluster.State) (all []*cluster.Volume) {
 	decided := map[name]bool{}
 	for x := range st.Archives() {
 		inherited := x.Inherited != nil && x.Inherited.Volume != "" && st.ArchiveOf(x.App, x.Volume) == nil
-		if app := st.LookupApp(x.App); app != nil && x.CreatedAt.Before(app.CreatedAt) { // it belongs to an earlier app
+		if app := st.LookupApp(x.App); app != nil && x.CreatedAt.Before(app.CreatedAt) && st.IsLeftoverArchive(x) {
 			inherited = false
 		}
 		if inherited || x.EndedAt.IsZero() && !x.Undecided { // a recovery creates the archive after it has restored the data
