@@ -69,7 +69,7 @@ var goodLines = map[string][]string{
 	"alerts targets remove": {"ops"},
 	"alerts targets add":    {"ops", "--webhook=https://alerts.example.com/hook"},
 	"agent":                 {"--data=agent", "--listen=127.0.0.1:0"}, "backup create": {}, "backup restore": {"file"},
-	"backup verify": {"file"}, "backup list": {"file"},
+	"backup verify": {"file"}, "backup list": {"file"}, "backup extract": {"file", "db", "files"},
 	"cluster export": {}, "cluster status": {}, "cluster recover": {"--data=server", "--yes"}, "doctor": {}, "trust": {},
 	"cluster upgrade": {"v1", "--from=missing"}, "upgrade-watchdog": {}, "cluster what-if": {},
 	// Two missing files, so that no line with one changed field starts ssh or touches this host.
