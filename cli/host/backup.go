@@ -26,7 +26,7 @@ func BackupVerb() *command.Verb {
 		Verbs: []*command.Verb{
 			{Name: "verify", Summary: "verify a backup and summarize its contents", Args: "FILE|URL", Takes: command.One,
 				Run: verifyBackup, Flags: sourceFlags(),
-				About: "Reads everything that a restore would read, without a server and without changing anything.\n" +
+				About: "Reads the cluster state, images and repositories, without a server and without changing anything.\n" +
 					"URL is a bucket URL.",
 				Examples: []string{"paas backup verify state.backup --passphrase-file pass.txt",
 					"paas backup verify https://s3.example.com/backups --key-id AKIAEXAMPLE --passphrase-file key.txt"}},

@@ -62,6 +62,9 @@ func verifyBucket(ctx context.Context, in *command.Invocation) error {
 		o.Done("verified: backup %s of cluster %s, %s%s", b.Backup.ID, b.Cluster, format.Count(b.Apps, "app"),
 			withImages(b.Verified))
 		printBucketContents(o, b)
+		if len(b.Volumes) > 0 {
+			o.Notef("The data of volumes and databases was listed, but not read. To test it: paas volumes backup NAME --verify\n")
+		}
 	})
 }
 

@@ -67,7 +67,7 @@ func extractBackup(ctx context.Context, in *command.Invocation) error {
 	}
 	result := map[string]any{"app": b.Archive.App, "volume": b.Archive.Volume, "until": b.Until, "path": in.Arg(2)}
 	return in.Print(result, func(o *display.Output) {
-		o.Done("%s extracted to %s, with data until %s", in.Arg(1), in.Arg(2), format.Zoned(b.Until.Local()))
+		o.Done("%s extracted to %s, with data until %s", in.Arg(1), in.Arg(2), storage.BackupTime(b.Until))
 	})
 }
 
@@ -86,7 +86,7 @@ func saveExtracted(ctx context.Context, in *command.Invocation, b *extract.Backu
 	case name == "-" && in.Out.OutTTY:
 		return refused.Because("stdout is a terminal").WithHint("name a file, or use a pipe")
 	case name == "-":
-		in.Out.Notef("The data is from %s.\n", format.Zoned(b.Until.Local()))
+		in.Out.Notef("The data is from %s.\n", storage.BackupTime(b.Until))
 		return read(in.Out.Out)
 	case b.HasLog():
 		return unpackNewDirectory(name, read)

@@ -116,6 +116,9 @@ func listBackups(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
+// BackupTime formats the time of a backup so that --to with the result selects it.
+func BackupTime(at time.Time) string { return format.Zoned(api.BackupSpan{From: at}.First().Local()) }
+
 // archiveFields describes the backups of one volume or service.
 func archiveFields(o *display.Output, a api.ArchiveInfo) [][2]string {
 	kept := "; kept until " + format.Zoned(a.EndedAt.Add(cluster.BackupsKept).Local())
@@ -151,7 +154,7 @@ func archiveFields(o *display.Output, a api.ArchiveInfo) [][2]string {
 		fields = append(fields, [2]string{"Restorable", text})
 	}
 	for _, at := range a.Damaged {
-		fields = append(fields, [2]string{"Damaged", "the backup from " + format.Zoned(at.Local()) + " may not be restorable"})
+		fields = append(fields, [2]string{"Damaged", "the backup from " + BackupTime(at) + " may not be restorable"})
 	}
 	for _, c := range a.Copies {
 		text := format.Bytes(c.Bytes) + " on " + c.Place

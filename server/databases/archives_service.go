@@ -84,6 +84,10 @@ func (a *Backups) BackUp(
 		case api.BackUpVerify:
 			r.Step("Testing a restore of the latest backup")
 			result, err := k.testRestore(ctx, r)
+			if err != nil && k.replicator.Damaged(k.replicator.Summary().Full) {
+				err = cluster.Conflict("data_backup", "the latest backup failed its restore test").Because("%s", control.FailureText(err)).
+					WithHint(fmt.Sprintf("a new backup stores the damaged part again: paas volumes backup %s -a %s", volume, app))
+			}
 			return "the latest backup can be restored: " + result, control.Explain(err, "the latest backup failed its restore test", app)
 		}
 		return k.backUpNow(ctx, r)
