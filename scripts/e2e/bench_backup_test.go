@@ -138,7 +138,7 @@ func TestBenchBackupPostgres(t *testing.T) {
 	h := newServiceHost(t)
 	h.must(h.home, "databases", "create", "postgres", "db")
 	h.must(h.home, "databases", "backup", "db", "--schedule", "off")
-	const insert = "insert into notes (body) select (select string_agg(md5(random()::text || n), ' ') from generate_series(1, 8)) " +
+	const insert = "insert into notes (body) select (select string_agg(md5(random()::text || n + i), ' ') from generate_series(1, 8) i) " +
 		"|| repeat(' and so on', 70) from generate_series(1, %d) n"
 	h.sql("db", "create table notes (id serial primary key, views int default 0, body text)")
 	for range 10 {
