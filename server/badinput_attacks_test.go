@@ -110,7 +110,7 @@ var bodies = map[string]string{
 	"deploy":            `{"image":"busybox:latest","canary":"10%","fresh":false,"rehearse":"","config":{"set":{"A":"b","REF":"${A}"},"templates":["REF"],"unset":["NONE"]},` + sampleSettings + `}`,
 	"preview-deploy":    `{"image":"busybox:latest","canary":"10%","fresh":false,"rehearse":"","config":{"set":{"A":"b","REF":"${A}"},"templates":["REF"],"unset":["NONE"]},` + sampleSettings + `}`,
 	"preview": `{"unlink":"shop","rollback":` + sampleRetry + `,"restart":{"types":["web"]},` +
-		`"data_rollback":{"keep_config":false,"to":1,"before":2,"databases":["shop"],"if_plan":"0123456789abcdef"},` +
+		`"data_rollback":{"keep_config":false,"to":1,"before":2,"databases":["shop"],"volumes":["data"],"if_plan":"0123456789abcdef"},` +
 		`"job":{"name":"report","set":{"command":"ok","cron":"@daily","timezone":"UTC","concurrency":"forbid","timeout_ns":60000000000}},` +
 		`"promote":{"from":"shop","release":1,"canary":"10%","anyway":false,"rehearse":"isolated"},"config":{"set":{"A":"b","REF":"${A}"},"templates":["REF"],"unset":["B"]},` +
 		`"link":{"to":"shop","variable":"URL","replace":false,"databases":["queue"],"pool":false}}`,
