@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -28,6 +29,8 @@ type site struct {
 	base string
 	tab  context.Context
 	stop func() // closes the server and all of its connections
+	// extra has the routes that a test adds to the dashboard.
+	extra http.ServeMux
 	*fakeCluster
 }
 
@@ -55,6 +58,14 @@ func (s *site) start(address string, m *fakeCluster) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
+	dashboard := srv.Handler
+	srv.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if h, pattern := s.extra.Handler(r); pattern != "" {
+			h.ServeHTTP(w, r)
+		} else {
+			dashboard.ServeHTTP(w, r)
+		}
+	})
 	go func() { _ = srv.Serve(l) }() // stop ends it
 	s.base, s.stop, s.fakeCluster = siteAt(l), func() { _ = srv.Close() }, m
 }

@@ -3,6 +3,8 @@
 package main
 
 import (
+	"io"
+	"net/http"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -52,5 +54,37 @@ func TestPagesStayLiveUntilTheNextOneIsThere(t *testing.T) {
 	})()`)
 	if got := evaluate[string](s, `document.title + ", " + document.getElementById("main").ariaBusy + ", " + !!document.getElementById("replicas")`); got != "Metrics · shop · paas, null, false" {
 		t.Errorf("the next page became %s", got)
+	}
+}
+
+// Creating the owner ends the browser's session before the response brings the new one. The page can notice that in two ways.
+func TestAFormGetsItsResponseAfterItEndedTheSession(t *testing.T) {
+	for name, news := range map[string]string{
+		"the stream ends":         `{kind: "end"}`,
+		"a refresh is redirected": `{kind: "change", changes: {index: 0, all: true}}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, noticed := newSite(t, 1, 1, 1), make(chan struct{})
+			s.extra.HandleFunc("/noticed", func(http.ResponseWriter, *http.Request) { close(noticed) })
+			s.extra.HandleFunc("/form", func(w http.ResponseWriter, r *http.Request) {
+				select {
+				case <-noticed:
+					_, _ = io.WriteString(w, "<p id=response>done")
+				case <-r.Context().Done():
+				}
+			})
+			s.open("/apps/shop", "light", 1280)
+			do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")))
+			evaluate[int](s, probe+`; setTimeout(async () => {
+				const form = Object.assign(document.createElement("form"), {method: "post", action: "/form"})
+				document.body.appendChild(form).requestSubmit()
+				window.fetch = async () => ({redirected: true, url: "/login", headers: new Headers()})
+				await pause(100)
+				new BroadcastChannel("paas").postMessage(`+news+`)
+				await pause(500)
+				navigator.sendBeacon("/noticed")
+			})`)
+			do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#response")))
+		})
 	}
 }

@@ -3,7 +3,7 @@
 // and typed text stay. Without this script every page works, and shows the moment it was
 // loaded at.
 import { follow } from './stream.js'
-import { changed, refresh } from './page.js'
+import { afterForm, changed, refresh } from './page.js'
 import './go.js'
 import './chart.js'
 import './clock.js'
@@ -44,5 +44,5 @@ follow(Number(document.body.dataset.index), {
     stale.hidden = alive
     if (!alive) text.textContent = `Last updated at ${new Date(seen).toLocaleTimeString()}, ${age} seconds ago. Reconnecting.`
   },
-  ended() { location.reload() },
+  ended() { afterForm(() => location.reload()) },
 })

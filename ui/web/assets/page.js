@@ -24,6 +24,9 @@ let busy = false, timer = 0
 let due = Infinity, rested = 0
 /** The newest change that the browser was told of. */
 let newest = 0
+/** Whether the browser may be waiting for the response to a form of this page. */
+let submitted = false
+addEventListener('submit', (e) => { submitted ||= !e.defaultPrevented })
 
 /** The browser's address, without the place on the page. */
 function here() { return location.href.replace(/#.*/, '') }
@@ -36,6 +39,13 @@ export function onPages(start) {
   starts.push(start)
   start(shown.signal)
 }
+
+/**
+ * Calls leave, unless the response to a form replaces the page first. A navigation would discard that response, which has
+ * the new cookie if the form has ended the session.
+ * @param {() => void} leave
+ */
+export function afterForm(leave) { setTimeout(leave, submitted ? patience : 0) }
 
 /** @param {number} index of a change, which this page may not show */
 export function changed(index) { newest = Math.max(newest, index) }
@@ -84,7 +94,7 @@ async function load(left) {
   try {
     const answer = await ask(asked, left)
     pause = restFactor * Number(answer.headers.get('Server-Timing')?.match(/dur=(\d+)/)?.[1] ?? 0)
-    if (answer.redirected) return arrived() && location.assign(answer.url) // the next page leads there by itself
+    if (answer.redirected) return afterForm(() => asked === here() && location.assign(answer.url)) // the next page leads there by itself
     if (answer.status >= 500) throw new Error(answer.statusText) // what is there is better than an error
     const html = answer.headers.get('Content-Type')?.startsWith('text/html') && await answer.text()
     left.throwIfAborted() // another page may have come with the last of this one
@@ -117,6 +127,7 @@ export function replace(next, its) {
   shown.abort()
   shown = new AbortController()
   address = its
+  submitted = false
   due = Infinity
   rested = 0
   clearTimeout(timer)
