@@ -336,6 +336,14 @@ func (a *Agent) CheckHost(ctx context.Context) []mesh.HostCheck {
 	return a.checker.CheckHost(ctx)
 }
 
+// RequestCount returns how many requests the router has received; 0 without a router.
+func (a *Agent) RequestCount() uint64 {
+	if a.router == nil {
+		return 0
+	}
+	return a.router.Metrics().Requests
+}
+
 // HTTPSAddr is where the router answers HTTPS; nil without a router.
 func (a *Agent) HTTPSAddr() net.Addr {
 	if a.router == nil {

@@ -17,8 +17,8 @@ import (
 
 // encMode and decMode are the one CBOR of the wire: full time stamps, no
 // indefinite surprises, unknown fields ignored so that versions can differ.
-var encMode, decMode = func() (cbor.EncMode, cbor.DecMode) {
-	enc, err := cbor.EncOptions{Time: cbor.TimeRFC3339NanoUTC, Sort: cbor.SortCoreDeterministic}.EncMode()
+var encMode, decMode = func() (cbor.UserBufferEncMode, cbor.DecMode) {
+	enc, err := cbor.EncOptions{Time: cbor.TimeRFC3339NanoUTC, Sort: cbor.SortCoreDeterministic}.UserBufferEncMode()
 	if err != nil {
 		panic(err)
 	}

@@ -118,16 +118,17 @@ func FuzzSessionMessage(f *testing.F) {
 	f.Add([]byte{0xff, 0xff, 0xff, 0xff})
 	f.Add([]byte{0, 0xff, 0xff, 0xff, 0x9b, 0x7f, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff})
 	f.Fuzz(func(t *testing.T, wire []byte) {
+		body, _ := readBody(strings.NewReader(string(wire)), maxMessage, nil)
 		var m message
-		if readMessage(strings.NewReader(string(wire)), maxMessage, &m) == nil {
+		if Unmarshal(body, &m) == nil {
 			if _, err := Marshal(m); err != nil {
 				t.Errorf("%x does not survive: %v", wire, err)
 			}
 		}
 		var q callRequest
-		_ = readMessage(strings.NewReader(string(wire)), maxMessage, &q)
+		_ = Unmarshal(body, &q)
 		var r callReply
-		if readMessage(strings.NewReader(string(wire)), maxMessage, &r) == nil {
+		if Unmarshal(body, &r) == nil {
 			_ = r.Error.err()
 		}
 	})

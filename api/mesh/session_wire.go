@@ -1,6 +1,7 @@
 package mesh
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/binary"
@@ -92,6 +93,9 @@ type streamWire struct {
 	// readLimit and writeLimit replace maxMessage unless they are 0.
 	readLimit, writeLimit int
 	mu                    sync.Mutex // one write at a time
+	// in and out are reused for the frames of a terminal, which can carry gigabytes. mu guards out.
+	in  []byte
+	out bytes.Buffer
 }
 
 // Read gives every read of the stream the whole lease: bytes are signs of life.
@@ -104,21 +108,25 @@ func (s *streamWire) Read(p []byte) (int, error) {
 	return s.conn.Read(p)
 }
 
-// read reads the next message into v. When ctx ends, so does the stream.
+// ReadMessage reads the next message into v. When ctx ends, so does the stream.
 func (s *streamWire) ReadMessage(ctx context.Context, v any) error {
 	stop := context.AfterFunc(ctx, func() { _ = s.conn.SetReadDeadline(time.Unix(1, 0)) })
 	defer stop()
-	if err := readMessage(s, cmp.Or(s.readLimit, maxMessage), v); err != nil {
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		return err
+	body, err := readBody(s, cmp.Or(s.readLimit, maxMessage), s.in)
+	if err != nil {
+		return cmp.Or(ctx.Err(), err)
 	}
-	return nil
+	if _, ok := v.(*Frame); ok && len(body) <= firstReadBytes {
+		s.in = body
+	}
+	return Unmarshal(body, v)
 }
 
-// write writes v as one message. When ctx ends, so does the stream.
+// WriteMessage writes v as one message. When ctx ends, so does the stream.
 func (s *streamWire) WriteMessage(ctx context.Context, v any) error {
+	if f, ok := v.(Frame); ok && len(f.Data) > 0 {
+		return s.writeData(ctx, f)
+	}
 	body, err := Marshal(v)
 	if err != nil {
 		return err
@@ -133,37 +141,51 @@ func (s *streamWire) writeEncoded(ctx context.Context, body []byte) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	return s.write(ctx, append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...))
+}
+
+// writeData is WriteMessage for a frame with data.
+func (s *streamWire) writeData(ctx context.Context, f Frame) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var prefix [4]byte
+	s.out.Reset()
+	s.out.Write(prefix[:])
+	if err := encMode.MarshalToBuffer(f, &s.out); err != nil {
+		return err
+	}
+	binary.BigEndian.PutUint32(s.out.Bytes(), uint32(s.out.Len()-len(prefix)))
+	return s.write(ctx, s.out.Bytes())
+}
+
+// write sends a message with its prefix. The caller holds mu.
+func (s *streamWire) write(ctx context.Context, message []byte) error {
 	stop := context.AfterFunc(ctx, func() { _ = s.conn.SetWriteDeadline(time.Unix(1, 0)) })
 	defer stop()
-	if _, err := s.conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...)); err != nil {
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		return err
+	if _, err := s.conn.Write(message); err != nil {
+		return cmp.Or(ctx.Err(), err)
 	}
 	return nil
 }
 
-// readMessage reads one message. It takes memory as bytes arrive, not as the
-// other side claims.
-func readMessage(r io.Reader, limit int, v any) error {
+// readBody reads one message, into buf if that has room. It takes memory as bytes arrive, not as the other side claims.
+func readBody(r io.Reader, limit int, buf []byte) ([]byte, error) {
 	var prefix [4]byte
 	if _, err := io.ReadFull(r, prefix[:]); err != nil {
-		return err
+		return nil, err
 	}
 	size := binary.BigEndian.Uint32(prefix[:])
 	if int64(size) > int64(limit) {
-		return fmt.Errorf("message of %d bytes is too large", size)
+		return nil, fmt.Errorf("message of %d bytes is too large", size)
 	}
-	var body []byte
+	body := buf[:0]
 	for have := 0; have < int(size); have = len(body) {
 		body = append(body, make([]byte, min(int(size)-have, max(have, firstReadBytes)))...)
-		if _, err := io.ReadFull(r, body[have:]); err != nil {
-			if errors.Is(err, io.EOF) {
-				return io.ErrUnexpectedEOF
-			}
-			return err
+		if _, err := io.ReadFull(r, body[have:]); errors.Is(err, io.EOF) {
+			return nil, io.ErrUnexpectedEOF
+		} else if err != nil {
+			return nil, err
 		}
 	}
-	return Unmarshal(body, v)
+	return body, nil
 }

@@ -99,7 +99,7 @@ func (l *lifecycle) run(ctx context.Context, a *agent.Agent, serve func(ctx cont
 		}
 		return nil
 	})
-	defer paceCollector(running)()
+	defer paceCollector(running, a)()
 	g.Go(func() error { return l.confirmTrial(running, healthy) })
 	g.Go(func() error {
 		defer stop()

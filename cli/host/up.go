@@ -110,7 +110,7 @@ func upHere(ctx context.Context, in *command.Invocation, dir string, news *ready
 	if err := r.Write(dir); err != nil {
 		return errors.Join(err, h.server.Close())
 	}
-	defer paceCollector(ctx)()
+	defer paceCollector(ctx, h.agent)()
 	err = h.run(ctx, func(ctx context.Context) error {
 		if err := h.writeContext(ctx, files, r); err != nil {
 			return err

@@ -3,6 +3,7 @@ package headroom
 import (
 	"context"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -13,44 +14,35 @@ import (
 const (
 	// Garbage may take one part in hostParts of the host's memory, up to maxBytes, if Go's default allows less.
 	hostParts, maxBytes = 64, 64 << 20
-	// maxPercent bounds the garbage of a heap that grows faster than it is sampled.
-	defaultPercent, maxPercent = 100, 500
+	// Without visitors, garbage may take twice the bytes that a collection has to scan, but at least minBytes.
+	minBytes = 12 << 20
+	// maxPercent bounds the garbage of a heap that grows suddenly.
+	minPercent, defaultPercent, maxPercent = 25, 100, 500
 	// A process is busy after busySeconds in which it allocated busyBytes each, until quietSeconds in which it did not.
 	busyBytes, busySeconds, quietSeconds = 1 << 20, 2, 10
-	// growthCheck is how often a busy process looks for a sudden growth of its heap, such as the buffers of a backup.
-	growthCheck = 100 * time.Millisecond
+	// A process has visitors for quietSeconds after a second with visitorRequests. Probes and an open dashboard send fewer.
+	visitorRequests = 5
 )
 
-// Run adjusts the collector of the whole process until ctx ends. It does nothing if GOGC is set.
-func Run(ctx context.Context, hostBytes int64) {
+// Run adjusts the collector of the whole process until ctx ends. requests returns how many the router has received so far.
+// Run does nothing if GOGC is set.
+func Run(ctx context.Context, hostBytes int64, requests func() uint64) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
 	defer debug.SetGCPercent(defaultPercent)
-	p, current := newPacer(hostBytes), defaultPercent
-	samples := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}}
-	read := func() (allocated, live int64) {
-		metrics.Read(samples)
-		return int64(samples[0].Value.Uint64()), int64(samples[1].Value.Uint64() + samples[2].Value.Uint64())
-	}
-	for second := wait.Tick(time.Second); ; {
-		var soon <-chan time.Time
-		if current > defaultPercent {
-			soon = time.After(growthCheck)
-		}
-		percent, release := current, false
+	p, current, h := newPacer(hostBytes), defaultPercent, readHeap()
+	for second, collected := wait.Tick(time.Second), nextCollection(); ; {
+		release := false
 		select {
 		case <-ctx.Done():
 			return
-		case <-soon:
-			if _, live := read(); p.busyPercent(live) < current*3/4 {
-				percent = p.busyPercent(live)
-			}
+		case <-collected:
+			collected, h = nextCollection(), readHeap()
 		case <-second:
-			second = wait.Tick(time.Second)
-			percent, release = p.next(read())
+			second, release = wait.Tick(time.Second), p.sample(readHeap(), requests())
 		}
-		if percent != current { // a change stops the world
+		if percent := p.percent(h); percent < current*9/10 || percent > current*11/10 { // a change stops the world
 			current = percent
 			debug.SetGCPercent(percent)
 		}
@@ -60,40 +52,72 @@ func Run(ctx context.Context, hostBytes int64) {
 	}
 }
 
+// nextCollection returns a channel that is closed after the next collection.
+func nextCollection() <-chan struct{} {
+	done := make(chan struct{})
+	runtime.AddCleanup(new(*byte), func(c chan struct{}) { close(c) }, done)
+	return done
+}
+
+// heap has the runtime's figures in bytes.
+type heap struct {
+	allocated int64 // since the process began
+	live      int64
+	scannable int64 // includes garbage, except right after a collection
+}
+
+func readHeap() heap {
+	s := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"},
+		{Name: "/gc/scan/stack:bytes"}}
+	metrics.Read(s)
+	value := func(i int) int64 { return int64(s[i].Value.Uint64()) }
+	return heap{allocated: value(0), live: value(1) + value(3), scannable: value(2) + value(3)}
+}
+
 type pacer struct {
 	garbageBytes int64
-	allocated    int64 // at the previous sample
-	released     int64 // allocated at the last release
+	allocated    int64  // at the previous sample
+	requests     uint64 // likewise
+	released     int64  // allocated at the last release
 	busy         bool
 	contrary     int // consecutive samples that contradict busy
+	visited      int // the seconds for which the process still counts as having visitors
 }
 
 func newPacer(hostBytes int64) *pacer {
 	return &pacer{garbageBytes: min(hostBytes/hostParts, maxBytes)}
 }
 
-// next takes one second's sample of all bytes ever allocated and of those in use. It returns the value for GOGC, and
-// whether to return free memory now.
-func (p *pacer) next(allocated, live int64) (percent int, release bool) {
-	if p.contrary++; (allocated-p.allocated >= busyBytes) == p.busy {
+// sample is called once a second. It reports whether to return free memory now.
+func (p *pacer) sample(h heap, requests uint64) (release bool) {
+	if p.visited = max(0, p.visited-1); requests-p.requests >= visitorRequests {
+		p.visited = quietSeconds
+	}
+	if p.contrary++; (h.allocated-p.allocated >= busyBytes) == p.busy {
 		p.contrary = 0
 	}
-	p.allocated = allocated
+	p.allocated, p.requests = h.allocated, requests
 	switch {
 	case !p.busy && p.contrary == busySeconds:
 		p.busy, p.contrary = true, 0
 	case p.busy && p.contrary == quietSeconds:
 		p.busy, p.contrary = false, 0
-		if release = allocated-p.released > live; release { // so short bursts do not multiply the collections
-			p.released = allocated
+		if release = h.allocated-p.released > h.live; release { // so short bursts do not multiply the collections
+			p.released = h.allocated
 		}
 	}
-	if !p.busy {
-		return defaultPercent, release
-	}
-	return p.busyPercent(live), false
+	return release
 }
 
-func (p *pacer) busyPercent(live int64) int {
-	return int(min(max(100*p.garbageBytes/max(live, 1), defaultPercent), maxPercent))
+// percent returns the value for GOGC, given the heap after the last collection.
+func (p *pacer) percent(h heap) int {
+	live := max(h.live, 1)
+	garbage := live
+	if p.busy {
+		garbage = max(garbage, p.garbageBytes)
+	}
+	if p.visited == 0 {
+		garbage = min(garbage, max(2*h.scannable, minBytes))
+	}
+	return int(min(max(100*garbage/live, minPercent), maxPercent))
 }

@@ -46,7 +46,7 @@ func route(listen, to string) error {
 			r.Requests()
 		}
 	}()
-	go headroom.Run(context.Background(), hostBytes)
+	go headroom.Run(context.Background(), hostBytes, func() uint64 { return r.Metrics().Requests })
 	return r.Run(context.Background())
 }
 

@@ -28,7 +28,7 @@ func (k *archiveKeeper) begin(name string, report *control.Report, totalBytes in
 }
 
 const (
-	// scheduledAtOnce limits the scheduled backups and restore tests, each of which needs about 30 MB of the leader's memory.
+	// scheduledAtOnce limits the scheduled backups and restore tests, each of which needs about 20 MB of the leader's memory.
 	scheduledAtOnce = 2
 	// maxTurn is the time after which a long one no longer holds up the others.
 	maxTurn = 10 * time.Minute

@@ -103,7 +103,7 @@ func TestAnInsertionStoresOnlyTheChunksAroundIt(t *testing.T) {
 	first := s.backUp(data, 32<<10)
 	changed := slices.Concat(data[:9<<20], []byte("new"), data[9<<20:])
 	second := s.backUp(changed, 3<<20+1)
-	if s.added > maxChunkBytes || len(first.Packs) != 3 {
+	if s.added > maxChunkBytes || len(first.Packs) != len(data)/packBytes+1 {
 		t.Errorf("3 bytes added %d to %d packs", s.added, len(first.Packs))
 	}
 	if s.want(first, data); s.requests.Load() > 16 {

@@ -27,7 +27,7 @@ type Increment struct {
 	listedAt  int64 // the position of the base's records in Writer.source
 }
 
-// Meter is told of the content that arrives.
+// Meter counts the content that arrives.
 type Meter interface {
 	Expect(remainingBytes int64)
 	Add(n int64)

@@ -12,7 +12,7 @@ import (
 
 const (
 	// packBytes is the size at which a pack is full. A backup has two in memory, and a bucket takes one in a single request.
-	packBytes = 8 << 20
+	packBytes = 4 << 20
 	// maxSealing is the number of chunks that wait for their compression.
 	maxSealing = 4
 )
