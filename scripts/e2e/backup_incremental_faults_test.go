@@ -49,7 +49,7 @@ func TestFaultBackupLargerThanTheDisk(t *testing.T) {
 	bucket := h.useMemoryBucket()
 	t.Log(h.told("volumes", "backup", "data", "-a", "files"))
 	contains(t, "the next backup", h.told("volumes", "backup", "data", "-a", "files"), "KiB of new data")
-	contains(t, "the restore test", h.told("volumes", "backup", "data", "--verify", "-a", "files"), "a sample")
+	contains(t, "the restore test", h.told("volumes", "backup", "data", "--verify", "-a", "files"), "were read from the bucket are intact")
 	h.extract(bucket, "files/data", "data.tar")
 	extracted, _, _ := h.shell(h.home, "tar -xOf data.tar large | md5sum")
 	h.equal("the extracted file", extracted, want)
