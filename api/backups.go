@@ -44,6 +44,25 @@ type ArchiveInfo struct {
 	Failure string `json:"failure,omitempty"`
 }
 
+// DamagedSpans returns the parts of Spans whose restore begins with a damaged backup.
+func (a ArchiveInfo) DamagedSpans() (all []BackupSpan) {
+	for _, at := range a.Damaged {
+		part := BackupSpan{From: at, To: at}
+		for _, s := range a.Spans {
+			if !s.From.After(at) && s.To.After(at) {
+				part.To = s.To
+			}
+		}
+		for _, next := range a.Full {
+			if next.After(at) && next.Before(part.To) {
+				part.To = next
+			}
+		}
+		all = append(all, part)
+	}
+	return all
+}
+
 // BackupSpan is a period that can be restored to any second, or a single moment.
 type BackupSpan struct {
 	From time.Time `json:"from"`

@@ -62,6 +62,9 @@ type Archive struct {
 	Rehearsal *Rehearsal `json:"rehearsal,omitempty"`
 	// VerifiedAt is the time of the newest full backup that passed a restore test. Only older backups expire.
 	VerifiedAt time.Time `json:"proven,omitzero"`
+	// DamagedPacks names the packs that had no intact copy after the latest restore test, so that no leader reuses them.
+	// Spaces separate the names, because clients may compare archives with ==.
+	DamagedPacks string `json:"-" cbor:"damaged_packs,omitempty"`
 	// Inherited is nil unless the archive came with a restore from the bucket. Only that restore writes it.
 	Inherited *Inheritance `json:"-" cbor:"inherited,omitempty"`
 }

@@ -3,7 +3,6 @@ package server
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"io"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"paas/server/archive"
 	"paas/server/backupfile"
 	"paas/server/databases"
+	"paas/server/extract"
 	"paas/server/outgoing"
 	"paas/server/statebackup"
 	"paas/store/codec"
@@ -33,6 +33,8 @@ type BucketSource struct {
 	Wait time.Duration
 	// Test restores a cluster that writes nothing to the bucket, and starts no background work.
 	Test bool
+	// ReadData makes VerifyBucket download the newest backup of each volume.
+	ReadData bool
 
 	// dial replaces the network to the bucket in tests.
 	dial mesh.DialFunc
@@ -45,16 +47,6 @@ type BucketBackup struct {
 	Volumes []RestoredVolume   `json:"volumes,omitempty"`
 	// Warnings names the newer data in the bucket that a restore of this backup does not get.
 	Warnings []string `json:"warnings,omitempty"`
-}
-
-// RestoredVolume is a volume in a backup of the state.
-type RestoredVolume struct {
-	App  cluster.AppName    `json:"app"`
-	Name cluster.VolumeName `json:"name"`
-	// Until is the time of its newest data in the bucket; zero if it has no backup.
-	Until time.Time `json:"until,omitzero"`
-	// Advice holds the options for a volume without a backup.
-	Advice string `json:"advice,omitempty"`
 }
 
 // open returns the bucket, which the caller closes, and its backups. There is at least one.
@@ -81,13 +73,18 @@ func ListBucket(ctx context.Context, from BucketSource) ([]statebackup.Backup, e
 	return all, err
 }
 
-// VerifyBucket reads a whole backup in a bucket, and lists the backups of its volumes.
+// VerifyBucket reads a whole backup in a bucket, and checks that the newest backup of each volume is complete.
 func VerifyBucket(ctx context.Context, from BucketSource) (*BucketBackup, error) {
-	keep := func(st *cluster.State, _ backupfile.Head, _ []RestoredVolume) (*cluster.State, error) { return st, nil }
-	b, err := from.read(ctx, keep, backupfile.Verify)
+	check := RestoredVolume.checkPacks
+	if from.ReadData {
+		check = RestoredVolume.readData
+	}
+	b, err := from.read(ctx, func(st *cluster.State, _ backupfile.Head, volumes []RestoredVolume) (*cluster.State, error) {
+		return st, statebackup.Unreadable(verifyVolumes(ctx, volumes, check))
+	}, backupfile.Verify)
 	for i := 0; err == nil && i < len(b.Volumes); i++ {
 		if v := &b.Volumes[i]; v.Until.IsZero() { // its cluster probably still runs
-			v.Advice = fmt.Sprintf("make one: paas volumes backup %s -a %s", v.Name, v.App)
+			v.Advice = "make one: " + v.backupCommand()
 		}
 	}
 	return b, err
@@ -104,7 +101,7 @@ func RestoreBucket(ctx context.Context, dir string, from BucketSource) (*BucketB
 		if err != nil {
 			return nil, err
 		}
-		secret, err := sealer.Seal([]byte(from.Secret.Reveal()), databases.BucketPurpose)
+		secret, err := sealer.Seal([]byte(from.Secret.Reveal()), archive.BucketPurpose)
 		now := time.Now().UTC()
 		st = databases.WithInheritedArchives(withNodesDown(withAdvice(st, volumes, now), now), now, from.Wait)
 		if st = asRestored(withBucket(st, from.Bucket, secret), now); from.Test {
@@ -151,13 +148,15 @@ func (s BucketSource) read(ctx context.Context, change stateChange, take backupT
 	if st, found.Warnings, err = withLatestArchives(ctx, st, bucket, repository.Key, all); err != nil {
 		return nil, statebackup.Unreadable(err)
 	}
-	for _, former := range st.BackupSettings().Former {
-		found.Warnings = append(found.Warnings, "some backups may still be only in the former bucket "+former.Bucket.URL+
-			"; they are not listed here, but a recovery uses them, so keep that bucket")
-	}
-	if found.Volumes, err = volumesIn(ctx, repository, databases.WithInheritedArchives(st, time.Now(), 0), st); err != nil {
+	buckets, err := extract.OpenBuckets(bucket, repository.Key, st.BackupSettings(), head.SealKey)
+	if err != nil {
 		return nil, statebackup.Unreadable(err)
 	}
+	defer buckets.Close()
+	if found.Volumes, err = volumesIn(ctx, buckets, st); err != nil {
+		return nil, statebackup.Unreadable(err)
+	}
+	found.Warnings = append(found.Warnings, buckets.Warnings()...)
 	if st, err = change(st, head, found.Volumes); err != nil {
 		return nil, err
 	}
@@ -185,34 +184,4 @@ func writeParts(ctx context.Context, contents *statebackup.Contents, out backupf
 		return err
 	}
 	return out.WritePart(backupfile.PartHead{Kind: backupfile.PartEnd}, nil)
-}
-
-// volumesIn describes the volumes of the state was. restored is that state with inherited archives.
-func volumesIn(ctx context.Context, repository statebackup.Repository, restored, was *cluster.State) (all []RestoredVolume, err error) {
-	for v := range was.Volumes() {
-		app, err := was.App(v.App)
-		if err != nil || v.Destroyed || v.Incomplete || app.Service != nil && v.Name != app.Service.Volume() {
-			continue
-		}
-		found := RestoredVolume{App: v.App, Name: v.Name}
-		for _, point := range databases.RecoveryPoints(restored, v) {
-			pieces, err := repository.PiecesOf(ctx, point.Archive)
-			if err != nil {
-				return nil, err
-			}
-			if spans := pieces.Summary().Spans; len(spans) > 0 {
-				if found.Until = spans[len(spans)-1].To; !point.Moment.IsZero() && point.Moment.Before(found.Until) {
-					found.Until = point.Moment
-				}
-				break
-			}
-		}
-		if found.Until.IsZero() {
-			found.Advice = databases.AdviceWithoutBackup(app, v)
-		}
-		if v.Written || !found.Until.IsZero() {
-			all = append(all, found)
-		}
-	}
-	return all, nil
 }

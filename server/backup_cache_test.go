@@ -2,7 +2,7 @@ package server
 
 import (
 	"bytes"
-	"maps"
+	"io"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -79,6 +79,9 @@ func TestARecoveryStillKnowsTheFormerBucket(t *testing.T) {
 		v := newOffsiteVolume(t)
 		v.backUp("first")
 		next := v.useBucketInMemory(&fakes3.Server{Refuses: ".pack"})
+		if storage, err := v.client.BackupStorage(t.Context()); err != nil || storage.State != nil {
+			t.Errorf("the new bucket has the status of the former one: %+v, %v", storage.State, err)
+		}
 		was := v.server.Store.State()
 		for bucket, want := range map[*cluster.Bucket]int{next.Bucket: 1, v.from.Bucket: 0} {
 			if got := withBucket(was, bucket, cluster.Secret{}).BackupSettings().Former; len(got) != want {
@@ -92,9 +95,7 @@ func TestPacksThatVanishFromTheBucketAreStoredAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		v := newOffsiteVolume(t)
 		want := v.backUp("first")
-		v.s3.Lock()
-		maps.DeleteFunc(v.s3.Objects, func(key string, _ []byte) bool { return strings.HasSuffix(key, ".pack") })
-		v.s3.Unlock()
+		v.changePacks(func([]byte) []byte { return nil })
 		verify := func() error {
 			return errorOf(v.client.BackUp(t.Context(), "blog", "data", api.BackUp{Action: api.BackUpVerify}, nil))
 		}
@@ -122,10 +123,7 @@ func TestAVolumeIsExtractedWithoutItsCluster(t *testing.T) {
 		<-time.After(2 * time.Minute)
 		v.stop()
 
-		bucket, err := archive.NewBucket(v.from.Bucket, v.from.Secret, outgoing.Guard{Inside: true, Dial: dial})
-		v.must(err)
-		defer bucket.Close()
-		q := extract.Request{Bucket: bucket, Key: v.from.Passphrase, App: "blog"}
+		q := v.extractRequest(v.from)
 		for to, want := range map[time.Time]string{{}: good, badAt: bad, goodAt: good} {
 			var got bytes.Buffer
 			q.To = to
@@ -139,5 +137,87 @@ func TestAVolumeIsExtractedWithoutItsCluster(t *testing.T) {
 		wantKind(t, errorOf(extract.Find(t.Context(), q)), cluster.KindNotFound, "data_backup")
 		q.To, q.Volume = time.Time{}, "other"
 		wantKind(t, errorOf(extract.Find(t.Context(), q)), cluster.KindNotFound, "data_backup")
+	})
+}
+
+func (h *host) extractRequest(from BucketSource) extract.Request {
+	bucket, err := archive.NewBucket(from.Bucket, from.Secret, outgoing.Guard{Inside: true, Dial: dial})
+	h.must(err)
+	h.t.Cleanup(bucket.Close)
+	return extract.Request{Bucket: bucket, Key: from.Passphrase, App: "blog"}
+}
+
+func TestAFormerBucketIsReadWithoutItsCluster(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		v := newOffsiteVolume(t)
+		want := v.backUp("first")
+		next := v.useBucketInMemory(&fakes3.Server{Refuses: ".pack"})
+		<-time.After(time.Minute)
+		v.stop()
+		var got bytes.Buffer
+		b, err := extract.Find(t.Context(), v.extractRequest(next))
+		v.must(err)
+		if err := b.Read(t.Context(), &got); err != nil || got.String() != want {
+			t.Errorf("extracted %.10q, want %.10q: %v", &got, want, err)
+		}
+		next.ReadData = true
+		if found, err := VerifyBucket(t.Context(), next); err != nil || found.Volumes[0].Until.IsZero() || len(found.Warnings) != 1 {
+			t.Errorf("verified %+v: %v", found, err)
+		}
+	})
+}
+
+// changePacks replaces the content of all packs in the bucket, or deletes them for nil.
+func (v offsiteVolume) changePacks(change func([]byte) []byte) {
+	v.s3.Lock()
+	defer v.s3.Unlock()
+	for key, content := range v.s3.Objects {
+		if strings.HasSuffix(key, ".pack") {
+			if v.s3.Objects[key] = change(content); v.s3.Objects[key] == nil {
+				delete(v.s3.Objects, key)
+			}
+		}
+	}
+}
+
+func flipFirstBit(content []byte) []byte { return append([]byte{content[0] ^ 1}, content[1:]...) }
+
+func TestVerifyFindsDamagedPacksWithoutACluster(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		v := newOffsiteVolume(t)
+		v.backUp("first")
+		v.stop()
+		reading := v.from
+		reading.ReadData = true
+		v.must(errorOf(VerifyBucket(t.Context(), reading)))
+		v.changePacks(flipFirstBit)
+		v.must(errorOf(VerifyBucket(t.Context(), v.from)))
+		wantKind(t, errorOf(VerifyBucket(t.Context(), reading)), cluster.KindConflict, "data_backup")
+		v.changePacks(func(content []byte) []byte { return content[1:] })
+		wantKind(t, errorOf(VerifyBucket(t.Context(), v.from)), cluster.KindConflict, "data_backup")
+		v.changePacks(func([]byte) []byte { return nil })
+		wantKind(t, errorOf(VerifyBucket(t.Context(), v.from)), cluster.KindConflict, "data_backup")
+	})
+}
+
+func TestANewLeaderDoesNotReuseADamagedPack(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		v := newOffsiteVolume(t)
+		want := v.backUp("first")
+		v.must(errorOf(v.client.BackUp(t.Context(), "blog", "data", api.BackUp{Action: api.BackUpOff}, nil)))
+		v.changePacks(flipFirstBit)
+		if v.client.DownloadBackup(t.Context(), "blog", "data", api.DownloadBackup{}, io.Discard) == nil {
+			t.Fatal("a damaged backup was downloaded")
+		}
+		<-time.After(2 * time.Minute)
+		v.stop()
+		v.start()
+		<-time.After(time.Minute)
+		if all, err := v.client.Archives(t.Context(), "blog"); err != nil || len(all[0].Damaged) == 0 {
+			t.Errorf("the damage is forgotten: %+v, %v", all, err)
+		}
+		v.backUp("first")
+		v.wantBackup(time.Time{}, want)
+		v.must(errorOf(v.client.BackUp(t.Context(), "blog", "data", api.BackUp{Action: api.BackUpVerify}, nil)))
 	})
 }

@@ -56,13 +56,13 @@ type stateProgress struct {
 
 // Run makes backups whenever they are due, until ctx ends.
 func (s *stateBackups) Run(ctx context.Context) error {
-	defer s.archives.ReportStateBackup(nil)
+	defer s.archives.ReportStateBackup(nil, nil)
 	var p stateProgress
 	for {
 		st, began := s.Store.State(), time.Now()
 		if settings := st.BackupSettings(); settings != p.settings {
 			p = stateProgress{settings: settings, described: map[cluster.ArchiveID]cluster.VolumeID{}}
-			s.archives.ReportStateBackup(nil)
+			s.archives.ReportStateBackup(nil, nil)
 		}
 		var made bool
 		var err error
@@ -88,7 +88,7 @@ func (s *stateBackups) Run(ctx context.Context) error {
 
 // report publishes the result, and records the first of several failures.
 func (s *stateBackups) report(ctx context.Context, p *stateProgress, err error) {
-	s.archives.ReportStateBackup(&api.StateBackup{ID: p.newest.ID, At: p.newest.At, Failure: control.FailureText(err)})
+	s.archives.ReportStateBackup(p.settings.Bucket, &api.StateBackup{ID: p.newest.ID, At: p.newest.At, Failure: control.FailureText(err)})
 	if err == nil {
 		p.failures = 0
 	} else if p.failures++; p.failures == 1 && ctx.Err() == nil {

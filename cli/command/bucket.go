@@ -1,6 +1,7 @@
 package command
 
 import (
+	"errors"
 	"os"
 
 	"github.com/urfave/cli/v2"
@@ -33,6 +34,9 @@ func (in *Invocation) BucketAt(url string) (*cluster.Bucket, cluster.Redacted, e
 		bucket.CA = string(pem)
 	}
 	if _, _, _, err := bucket.Parts(); err != nil {
+		if e, ok := errors.AsType[*cluster.Error](err); ok {
+			err = e.WithHint("use a URL such as https://s3.example.com/BUCKET, and pass the ID of its access key with --key-id")
+		}
 		return nil, "", err
 	}
 	if secret := in.Env("PAAS_BUCKET_SECRET"); secret != "" && !in.IsSet("secret") {

@@ -167,6 +167,9 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 		out = append(out, apps.CheckVolumes(volumes)...)
 		out = append(out, checkCopies(volumes)...)
 	}
+	if list, err := c.Alerts(ctx); err == nil { // else the token may see none
+		out = append(out, checkBackupAlerts(list.Alerts)...)
+	}
 	for _, low := range s.LowSpace {
 		out = append(out, checkLowSpace(low))
 	}
@@ -211,6 +214,20 @@ func checkCopies(all []api.VolumeInfo) (out []display.Finding) {
 			hint = fmt.Sprintf("turn backups on: paas volumes backup %s -a %s --schedule on", v.Name, v.App)
 		}
 		out = append(out, display.Warning("backups", hint, "%s", v.SingleCopyText()))
+	}
+	return out
+}
+
+// checkBackupAlerts lists the backups that are failing, late or damaged.
+func checkBackupAlerts(firing []cluster.Alert) (out []display.Finding) {
+	for _, a := range firing {
+		hint := "see the reason: paas backup storage show"
+		if strings.HasPrefix(string(a.Rule), "data-backup-") {
+			hint = "see the reason: paas volumes backups -a " + a.Labels["app"]
+		} else if a.Rule != "backup-failed" {
+			continue
+		}
+		out = append(out, display.Warning("backups", hint, "%s", a.Summary))
 	}
 	return out
 }

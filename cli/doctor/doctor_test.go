@@ -220,3 +220,12 @@ func TestDataWithOneCopyIsListedWithItsRemedy(t *testing.T) {
 		}
 	}
 }
+
+func TestAlertsOfBackupsAreFindings(t *testing.T) {
+	got := checkBackupAlerts([]cluster.Alert{{Rule: "node-down"},
+		{Rule: "data-backup-unreadable", Summary: "it failed", Labels: map[string]string{"app": "blog"}}})
+	want := []display.Finding{display.Warning("backups", "see the reason: paas volumes backups -a blog", "it failed")}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -25,9 +25,10 @@ func BackupVerb() *command.Verb {
 		Examples: []string{"paas backup create state.backup", "paas backup restore state.backup --data /var/lib/paas"},
 		Verbs: []*command.Verb{
 			{Name: "verify", Summary: "verify a backup and summarize its contents", Args: "FILE|URL", Takes: command.One,
-				Run: verifyBackup, Flags: sourceFlags(),
+				Run: verifyBackup, Flags: append(sourceFlags(), &cli.BoolFlag{Name: "read-data",
+					Usage: "also download the newest backup of each volume and database, and check every byte"}),
 				About: "Reads the cluster state, images and repositories, without a server and without changing anything.\n" +
-					"URL is a bucket URL.",
+					"With the URL of a bucket, it also fails if the newest backup of a volume or database lacks a file.",
 				Examples: []string{"paas backup verify state.backup --passphrase-file pass.txt",
 					"paas backup verify https://s3.example.com/backups --key-id AKIAEXAMPLE --passphrase-file key.txt"}},
 			{Name: "list", Summary: "list the scheduled backups in a bucket", Args: "URL", Takes: command.One,
@@ -197,7 +198,7 @@ func isBucket(source string) bool {
 
 // noBucketFlags rejects the flags that apply only to a bucket.
 func noBucketFlags(in *command.Invocation, hint string) error {
-	for _, name := range []string{"key-id", "secret", "region", "ca", "backup", "wait-for-hosts", "test"} {
+	for _, name := range []string{"key-id", "secret", "region", "ca", "backup", "wait-for-hosts", "test", "read-data"} {
 		if in.IsSet(name) {
 			return cluster.Invalid("bucket", "--%s requires a bucket URL", name).WithHint(hint)
 		}

@@ -54,6 +54,7 @@ func verifyBucket(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
+	from.ReadData = in.Bool("read-data")
 	b, err := server.VerifyBucket(ctx, from)
 	if err != nil {
 		return err
@@ -62,8 +63,8 @@ func verifyBucket(ctx context.Context, in *command.Invocation) error {
 		o.Done("verified: backup %s of cluster %s, %s%s", b.Backup.ID, b.Cluster, format.Count(b.Apps, "app"),
 			withImages(b.Verified))
 		printBucketContents(o, b)
-		if len(b.Volumes) > 0 {
-			o.Notef("The data of volumes and databases was listed, but not read. To test it: paas volumes backup NAME --verify\n")
+		if len(b.Volumes) > 0 && !from.ReadData {
+			o.Notef("To also download and check the data of volumes and databases, add --read-data.\n")
 		}
 	})
 }

@@ -62,6 +62,9 @@ func extractBackup(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
+	for _, text := range b.Warnings {
+		in.Out.Warnf("%s", text)
+	}
 	if err := saveExtracted(ctx, in, b, in.Arg(2)); err != nil || in.Arg(2) == "-" {
 		return err
 	}

@@ -3,6 +3,7 @@ package storage
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"paas/api"
 	"paas/cli/apps"
@@ -24,5 +25,13 @@ func TestLostConnectionReportsThatACopyContinues(t *testing.T) {
 	err := afterLostConnection(cluster.Errorf(cluster.KindUnavailable, "broken", "the connection broke"), "blog")
 	if cluster.KindOf(err) != cluster.KindUnavailable || !strings.Contains(err.Error(), "the next leader finishes it") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestTheTimeOfABackupIsRoundedUpSoThatItSelectsIt(t *testing.T) {
+	for millis, want := range map[int]string{0: "10:20:30", 1: "10:20:31"} {
+		if got := BackupTime(time.Date(2026, 12, 1, 10, 20, 30, millis*1e6, time.Local)); !strings.Contains(got, want) {
+			t.Errorf("got %s for %d ms, want %s", got, millis, want)
+		}
 	}
 }

@@ -56,8 +56,7 @@ func (s *Replicator) intactPacks() func(name string) bool {
 		p, _ := parseName(name) // no place has a pack with another name
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		_, ok := s.packs.has(keeping, p)
-		return ok
+		return s.intact(p, keeping)
 	}
 }
 

@@ -21,10 +21,14 @@ import (
 	"paas/server/outgoing"
 )
 
+// BucketPurpose is the purpose with which the secret of a bucket is encrypted.
+const BucketPurpose = "backups/bucket"
+
 // Bucket is the Location in S3-compatible storage.
 type Bucket struct {
 	client       *minio.Client
 	web          *outgoing.Transport
+	guard        outgoing.Guard
 	name, folder string
 }
 
@@ -48,7 +52,12 @@ func NewBucket(b *cluster.Bucket, secret cluster.Redacted, guard outgoing.Guard)
 	if err != nil {
 		return nil, cluster.Invalid("bucket", "the bucket is not valid").Because("%s", outgoing.Excerpt(err.Error()))
 	}
-	return &Bucket{client, web, name, folder}, nil
+	return &Bucket{client, web, guard, name, folder}, nil
+}
+
+// Other returns a client for another bucket, with the same guard.
+func (b *Bucket) Other(other *cluster.Bucket, secret cluster.Redacted) (*Bucket, error) {
+	return NewBucket(other, secret, b.guard)
 }
 
 // Close ends idle connections.

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"sync"
 
 	"paas/server/archive/chunk"
@@ -71,22 +70,6 @@ func (s *Replicator) usedPacks(ctx context.Context) (used map[Piece]bool, failur
 		}
 	}
 	return used, failure
-}
-
-// complete reports whether places have all packs of a piece, as far as those are known. The caller holds mu.
-func (s *Replicator) complete(p Piece, places placeSet) bool {
-	return !p.Chunked || s.outlines[p] == nil || !slices.ContainsFunc(s.outlines[p].packs, func(pack Piece) bool {
-		_, ok := s.packs.has(places, pack)
-		return !ok
-	})
-}
-
-// Damaged reports whether a full backup is known to need a pack that is damaged or missing in all places. It does no I/O.
-func (s *Replicator) Damaged(p Piece) bool {
-	s.mu.Lock()
-	complete := s.complete(p, allPlaces)
-	s.mu.Unlock()
-	return !complete && !s.listedSince().IsZero()
 }
 
 // ContentBytes returns the size of a full backup's content, or 0 if that is unknown.

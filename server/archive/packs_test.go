@@ -207,3 +207,26 @@ func TestEveryLocationReadsAPartOfAPack(t *testing.T) {
 		}
 	}
 }
+
+func TestAPackThatIsListedLateIsNotMissing(t *testing.T) {
+	w := newWorld(t, t.TempDir(), 0)
+	p := w.backUp(noise(4, 1000))
+	w.bucket.objects[w.packs.all()[0].Name()].created = time.Now().Add(time.Hour)
+	w.must(w.recovered().CheckPacks(t.Context(), p))
+}
+
+func TestASuspectPackIsClearedOnlyByReadingIt(t *testing.T) {
+	w := newWorld(t, t.TempDir(), 0)
+	p := w.backUp(noise(5, 1000))
+	config := w.config
+	config.DamagedPacks = []string{w.packs.all()[0].Name()}
+	s := w.open(config)
+	w.bucket.failAfter = 0
+	if s.Verify(t.Context(), Pieces{p}) == nil || !s.Damaged(p) || len(s.DamagedPacks()) != 1 {
+		t.Error("a pack that cannot be read counts as intact")
+	}
+	w.bucket.failAfter = -1
+	if w.must(s.Verify(t.Context(), Pieces{p})); s.Damaged(p) || len(s.DamagedPacks()) != 0 {
+		t.Error("an intact pack counts as damaged")
+	}
+}

@@ -24,6 +24,8 @@ type Config struct {
 	Others func() map[string]Location
 	// CacheBytes returns how much each server keeps of the pieces that are Offsite. If it is nil, they keep all.
 	CacheBytes func() int64
+	// DamagedPacks names the packs of which an earlier leader found no intact copy.
+	DamagedPacks []string
 }
 
 // Replicator tracks which place has which piece of one archive. It is safe for concurrent use.
@@ -39,6 +41,7 @@ type Replicator struct {
 	states       map[string]*placeState // by the place's name; guarded by mu, as is the rest
 	index, packs index                  // packs are apart, because they restore no moment
 	outlines     map[Piece]*outline     // of the manifests that were read or written
+	suspects     map[Piece]bool         // Config.DamagedPacks, until Verify has read them
 	round        uint64                 // selects the sample of the next Verify
 }
 
@@ -48,9 +51,15 @@ func NewReplicator(c Config) (*Replicator, error) {
 	if err != nil {
 		return nil, errKey
 	}
+	suspects := map[Piece]bool{}
+	for _, name := range c.DamagedPacks {
+		if p, ok := parsePackName(name); ok {
+			suspects[p] = true
+		}
+	}
 	chunkKeys, err := chunk.NewKeys(key.String(), string(c.ID))
 	return &Replicator{config: c, key: key, chunkKeys: chunkKeys, packing: make(lock, 1), states: map[string]*placeState{},
-		outlines: map[Piece]*outline{}}, err
+		outlines: map[Piece]*outline{}, suspects: suspects}, err
 }
 
 // Pieces lists the full backups and log pieces that any place has. Callers must not change the list.

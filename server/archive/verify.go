@@ -30,6 +30,7 @@ func (s *Replicator) VerifyAll(ctx context.Context, pieces Pieces) error {
 }
 
 func (s *Replicator) verify(ctx context.Context, pieces Pieces, rounds uint64) error {
+	s.readSuspects(ctx)
 	faults := s.everywhere(func(at place) error { return s.verifyAt(ctx, at, pieces) })
 	used, unread := s.usedPacks(ctx)
 	sample, rest := s.nextSample(slices.SortedFunc(maps.Keys(used), comparePieces), rounds)

@@ -1,9 +1,11 @@
 package databases
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net/http"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -30,7 +32,7 @@ type Backups struct {
 	turns      turns
 	dial       mesh.DialFunc
 	// state describes the scheduled backups of the state; nil without a bucket, and on followers.
-	state atomic.Pointer[api.StateBackup]
+	state atomic.Pointer[stateReport]
 
 	mu        sync.Mutex
 	keepers   map[cluster.ArchiveID]*archiveKeeper // guarded by mu, as is the rest
@@ -39,10 +41,8 @@ type Backups struct {
 	share     cacheShare
 }
 
-const (
-	BackupKeyPurpose = "backups/key"
-	BucketPurpose    = "backups/bucket"
-)
+// BackupKeyPurpose is the purpose with which the backup key is encrypted.
+const BackupKeyPurpose = "backups/key"
 
 // Run maintains all archives until ctx ends.
 func (a *Backups) Run(ctx context.Context) error {
@@ -72,7 +72,8 @@ func (a *Backups) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKee
 		return nil, err
 	}
 	replicator, err := archive.NewReplicator(archive.Config{ID: id, Key: key, Folder: a.local, Name: a.ownPlace(),
-		Others: func() map[string]archive.Location { return a.others(id) }, CacheBytes: a.cacheBytes})
+		Others: func() map[string]archive.Location { return a.others(id) }, CacheBytes: a.cacheBytes,
+		DamagedPacks: strings.Fields(cmp.Or(a.Store.State().Archive(id), &cluster.Archive{}).DamagedPacks)})
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +129,7 @@ func RestoreTestError() error {
 
 // readings returns the metrics of all archives.
 func (a *Backups) readings() (all []metric.SampleSet) {
-	if state := a.state.Load(); state != nil {
+	if state := a.StateBackup(); state != nil {
 		all = append(all, metric.SampleSet{})
 		all[0].Add(metric.BackupFailed, metric.BoolValue(state.Failure != ""))
 	}
@@ -142,5 +143,22 @@ func (a *Backups) readings() (all []metric.SampleSet) {
 	return all
 }
 
-// ReportStateBackup publishes the result of the scheduled backup of the cluster state; nil if there is none.
-func (a *Backups) ReportStateBackup(result *api.StateBackup) { a.state.Store(result) }
+// stateReport is the result of the scheduled backup of the cluster state to one bucket.
+type stateReport struct {
+	bucket *cluster.Bucket
+	result *api.StateBackup
+}
+
+// ReportStateBackup publishes the result of the scheduled backup of the cluster state. Both are nil if there is none.
+func (a *Backups) ReportStateBackup(bucket *cluster.Bucket, result *api.StateBackup) {
+	a.state.Store(&stateReport{bucket, result})
+}
+
+// StateBackup returns the last result for the current bucket, or nil.
+func (a *Backups) StateBackup() *api.StateBackup {
+	r, settings := a.state.Load(), a.Store.State().BackupSettings()
+	if r == nil || r.bucket == nil || settings == nil || settings.Bucket == nil || *r.bucket != *settings.Bucket {
+		return nil
+	}
+	return r.result
+}

@@ -26,7 +26,7 @@ func (a *Backups) bucketsFor(settings *cluster.BackupSettings) map[string]*archi
 	}
 	a.buckets, a.bucketsOf = map[string]*archive.Bucket{}, settings
 	open := func(b *cluster.Bucket, sealed cluster.Secret) {
-		secret, err := a.Sealer.Open(sealed, BucketPurpose)
+		secret, err := a.Sealer.Open(sealed, archive.BucketPurpose)
 		if err == nil {
 			a.buckets[b.URL], err = a.openBucket(b, cluster.Redacted(secret))
 		}

@@ -57,7 +57,6 @@ type archiveKeeper struct {
 	turns      turns
 	spaces     func(cluster.NodeID) []cluster.Space
 	running    atomic.Pointer[activity] // the backup or restore that began last, while it runs
-	tested     atomic.Bool              // whether this keeper has run a restore test
 	// databaseBehind is set if the database's clock was behind the archive when the last log piece was saved.
 	databaseBehind atomic.Bool
 	// substitute is what a recovery restores, because the newest data of this inherited archive is unrestorable.

@@ -1,7 +1,6 @@
 package databases
 
 import (
-	"paas/api"
 	"paas/cluster"
 	"paas/server/archive"
 )
@@ -36,6 +35,3 @@ func (a *Backups) Remainder(id cluster.ArchiveID, lost map[cluster.NodeID]bool) 
 	servers[a.ownPlace()] = a.Self
 	return k.replicator.Without(func(place string) bool { return lost[servers[place]] })
 }
-
-// StateBackup returns the last value of ReportStateBackup.
-func (a *Backups) StateBackup() *api.StateBackup { return a.state.Load() }

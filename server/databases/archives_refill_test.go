@@ -89,3 +89,17 @@ func TestAVolumeIsRestoringUntilItIsReplaced(t *testing.T) {
 		t.Errorf("restoring before: %t, during: %t, after: %t", before.Restoring, during.Restoring, after.Restoring)
 	}
 }
+
+func TestAnArchiveThatIsOlderThanItsAppIsInheritedByItsOwner(t *testing.T) {
+	at, v := time.Unix(1e9, 0), cluster.Volume{ID: "vol-1", App: "blog", Owner: "app-1", Name: "data", Written: true}
+	for owner, want := range map[cluster.AppID]int{"app-1": 1, "app-0": 0} {
+		d := (&cluster.Snapshot{}).State().Draft(1)
+		d.PutApp(cluster.App{ID: "app-1", Name: "blog", CreatedAt: at.Add(time.Hour)})
+		d.PutVolume(v)
+		d.PutArchive(cluster.Archive{ID: "first", App: "blog", Owner: owner, Volume: "data", CreatedAt: at,
+			Inherited: &cluster.Inheritance{Volume: v.ID}})
+		if got := InheritedBy(d.State(), &v); len(got) != want {
+			t.Errorf("the volume inherits %d archives of %s, want %d", len(got), owner, want)
+		}
+	}
+}

@@ -132,7 +132,7 @@ func (a *Backups) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, er
 		return nil, err
 	}
 	settings := cmp.Or(st.BackupSettings(), &cluster.BackupSettings{})
-	info := &api.BackupStorageInfo{Bucket: settings.Bucket, State: a.state.Load(), RestoreTest: settings.Test}
+	info := &api.BackupStorageInfo{Bucket: settings.Bucket, State: a.StateBackup(), RestoreTest: settings.Test}
 	if settings.Bucket != nil {
 		if bucket := a.BucketFor(settings); bucket != nil {
 			info.Warnings = bucket.Warnings(ctx)
@@ -163,7 +163,7 @@ func (a *Backups) SetBackupStorage(ctx context.Context, in api.BackupStorage) er
 		if _, err := a.Key(ctx); err != nil {
 			return err
 		}
-		if set.Secret, err = a.Sealer.Seal([]byte(in.Secret.Reveal()), BucketPurpose); err != nil {
+		if set.Secret, err = a.Sealer.Seal([]byte(in.Secret.Reveal()), archive.BucketPurpose); err != nil {
 			return err
 		}
 	}

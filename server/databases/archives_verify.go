@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"time"
 
 	"paas/api/mesh"
@@ -30,8 +32,15 @@ func restoreTestDue(x *cluster.Archive, retention time.Duration, now time.Time) 
 	return x.EndedAt.IsZero() && (now.Sub(last) >= wait || last.Sub(now) > cluster.MaxClockLead)
 }
 
+// foundDamage reports whether a restore or a copy has met a damaged pack since the last restore test.
+func (k *archiveKeeper) foundDamage() bool {
+	x := k.record()
+	return x.EndedAt.IsZero() &&
+		slices.ContainsFunc(k.replicator.DamagedPacks(), func(name string) bool { return !strings.Contains(x.DamagedPacks, name) })
+}
+
 func (k *archiveKeeper) testRestoreIfDue(ctx context.Context) error {
-	if !restoreTestDue(k.record(), k.retention(), time.Now()) || len(k.replicator.Summary().Spans) == 0 {
+	if !restoreTestDue(k.record(), k.retention(), time.Now()) && !k.foundDamage() || len(k.replicator.Summary().Spans) == 0 {
 		return nil
 	}
 	defer k.turns.take(ctx)()
@@ -39,7 +48,8 @@ func (k *archiveKeeper) testRestoreIfDue(ctx context.Context) error {
 	return err
 }
 
-// testRestore verifies the copies of the newest backup, restores it for a test, and records the result. report may be nil.
+// testRestore verifies the copies of the newest backup, restores it for a test, and records the result. report is nil
+// unless a user has asked for the test, which then reads all packs instead of a sample.
 func (k *archiveKeeper) testRestore(ctx context.Context, report *control.Report) (result string, err error) {
 	r, err := k.choose(time.Time{})
 	if err != nil {
@@ -48,10 +58,9 @@ func (k *archiveKeeper) testRestore(ctx context.Context, report *control.Report)
 	limited, cancel := context.WithTimeout(ctx, BackupTimeLimit)
 	defer cancel()
 	began, verify := time.Now(), k.replicator.Verify
-	if last := k.record().Rehearsal; last != nil && last.Failed && !k.tested.Load() { // its leader knew which packs are damaged
+	if report != nil {
 		verify = k.replicator.VerifyAll
 	}
-	k.tested.Store(true)
 	var proven time.Time
 	damaged := verify(limited, r.pieces)
 	if result, err = r.reporting(report).check(limited); errors.Is(err, errNoTrial) {
@@ -69,6 +78,7 @@ func (k *archiveKeeper) testRestore(ctx context.Context, report *control.Report)
 	}
 	by := k.By(ctx)
 	_, unrecorded := k.Store.Propose(ctx, command.NoteRehearsal{By: by, ID: k.id, Backup: proven,
+		DamagedPacks: strings.Join(k.replicator.DamagedPacks(), " "),
 		Rehearsal: cluster.Rehearsal{At: by.At, Took: time.Since(began), Failed: err != nil,
 			Result: cmp.Or(control.FailureText(err), result)}})
 	return result, cmp.Or(err, unrecorded)
@@ -92,7 +102,7 @@ func (r *restoration) check(ctx context.Context) (result string, err error) {
 	case r.record().Service != nil:
 		return r.checkDatabase(ctx)
 	case full.Chunked && !r.replicator.Cached(ctx, full):
-		return "all of its files exist, and a sample of those in the bucket is intact", errNoTrial
+		return "all of its files exist, and those that were read from the bucket are intact", errNoTrial
 	}
 	return r.checkFiles(ctx)
 }

@@ -38,6 +38,8 @@ type Backup struct {
 	Until time.Time
 	// Bytes is about the size of its content, or 0 if that is unknown.
 	Bytes int64
+	// Warnings names the former buckets.
+	Warnings []string
 
 	source *archive.Replicator
 	pieces archive.Pieces
@@ -47,10 +49,11 @@ const notExtracted = "nothing was extracted"
 
 // Find returns the backup that q names. Its errors are for users.
 func Find(ctx context.Context, q Request) (*Backup, error) {
-	st, err := readState(ctx, q)
+	st, buckets, err := readState(ctx, q)
 	if err != nil {
 		return nil, statebackup.Unreadable(err)
 	}
+	defer buckets.Close() // Read opens new connections
 	candidates, err := archivesOf(st, q)
 	if err != nil {
 		return nil, err
@@ -59,53 +62,62 @@ func Find(ctx context.Context, q Request) (*Backup, error) {
 		if !q.To.IsZero() && x.CreatedAt.After(q.To) {
 			continue
 		}
-		b, err := lastOf(ctx, q, x, q.To)
+		b, err := lastOf(ctx, buckets, x, q.To)
 		for steps := len(candidates); b == nil && err == nil && steps > 0 && x.Origin != nil && st.Archive(x.Origin.Archive) != nil; steps-- {
 			origin := x.Origin // the volume was restored from there, and has no backup of its own yet
 			x = st.Archive(origin.Archive)
-			b, err = lastOf(ctx, q, x, origin.Moment)
+			b, err = lastOf(ctx, buckets, x, origin.Moment)
 		}
 		if b != nil || err != nil {
 			return b, statebackup.Unreadable(err)
 		}
 	}
 	missing := cluster.NotFound("data_backup", notExtracted)
+	if warnings := buckets.Warnings(); len(warnings) > 0 {
+		return nil, missing.Because("no such backup of %s was found; %s", q.App, strings.Join(warnings, "; ")).
+			WithHint("run this command with the URL and key of the former bucket")
+	}
 	if !q.To.IsZero() {
 		return nil, missing.Because("%s has no backup from before %s", q.App, format.Second(q.To)).WithHint("choose a later time, or omit --to")
 	}
 	return nil, missing.Because("no backup of %s has reached the bucket", q.App).
-		WithHint("see what the bucket has: paas backup verify URL --key-id ID")
+		WithHint("if the cluster still runs, see whether one is on its way: paas volumes backups -a " + string(q.App))
 }
 
-// readState returns the state of a backup, with the archives that its cluster began later.
-func readState(ctx context.Context, q Request) (*cluster.State, error) {
+// readState returns the state of a backup, with the archives that its cluster began later, and its buckets.
+func readState(ctx context.Context, q Request) (*cluster.State, *Buckets, error) {
 	repository := statebackup.Repository{Storage: q.Bucket, Key: q.Key}
 	all, err := repository.Require(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	chosen, err := statebackup.Choose(all, q.State)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	contents, err := repository.Open(ctx, chosen)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	file := bytes.NewReader(contents.State)
-	if _, err := backupfile.ReadHead(file); err != nil {
-		return nil, err
+	head, err := backupfile.ReadHead(file)
+	if err != nil {
+		return nil, nil, err
 	}
 	_, st, err := codec.ReadBackup(file)
 	if err == nil && q.State == "" {
 		err = repository.CheckOriginalStopped(ctx, st, chosen, all)
 	}
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	described, _, err := q.Bucket.Descriptions(ctx, q.Key)
+	if err != nil {
+		return nil, nil, err
+	}
 	st, _ = lineage.Follow(st, described)
-	return st, err
+	buckets, err := OpenBuckets(q.Bucket, q.Key, st.BackupSettings(), head.SealKey)
+	return st, buckets, err
 }
 
 // archivesOf returns the archives of the requested volume: the one in use, and then the others from the newest.
@@ -124,7 +136,8 @@ func archivesOf(st *cluster.State, q Request) (found []*cluster.Archive, err err
 	switch {
 	case len(matching) == 0:
 		return nil, cluster.NotFound("data_backup", notExtracted).Because("the bucket has no volume or database with that name").
-			WithHint("it has: " + format.Excerpt(cmp.Or(strings.Join(all, ", "), "none"), 1000))
+			WithHint("it has: " + format.Excerpt(cmp.Or(strings.Join(all, ", "), "none"), 1000) +
+				"\nthe first backup of a new volume, or to a new bucket, can take some minutes")
 	case len(matching) > 1:
 		return nil, cluster.Invalid("data_backup", notExtracted).Because("%s has several volumes", q.App).
 			WithHint("name one of them: " + strings.Join(matching, ", "))
@@ -138,13 +151,8 @@ func archivesOf(st *cluster.State, q Request) (found []*cluster.Archive, err err
 
 // lastOf returns the last data of an archive until a time, or nil. It ends with a whole piece of the log, because only the
 // database could stop within one.
-func lastOf(ctx context.Context, q Request, x *cluster.Archive, until time.Time) (*Backup, error) {
-	source, err := archive.NewReplicator(archive.Config{ID: x.ID, Key: q.Key, Others: func() map[string]archive.Location {
-		return map[string]archive.Location{"the bucket": archive.Offsite{Location: q.Bucket}}
-	}})
-	if err == nil {
-		err = source.Refresh(ctx)
-	}
+func lastOf(ctx context.Context, buckets *Buckets, x *cluster.Archive, until time.Time) (*Backup, error) {
+	source, err := buckets.Archive(ctx, x.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +162,8 @@ func lastOf(ctx context.Context, q Request, x *cluster.Archive, until time.Time)
 		return nil, nil
 	}
 	pieces := all.For(spans[len(spans)-1].To)
-	return &Backup{Archive: x, Until: pieces.End(), Bytes: source.ContentBytes(ctx, pieces[0]), source: source, pieces: pieces}, nil
+	return &Backup{Archive: x, Until: pieces.End(), Bytes: source.ContentBytes(ctx, pieces[0]), Warnings: buckets.Warnings(),
+		source: source, pieces: pieces}, nil
 }
 
 // HasLog reports whether the backup is that of a SQL database, whose content is a sequence of tars; see Unpack. That of a volume

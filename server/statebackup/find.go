@@ -23,7 +23,8 @@ func (r Repository) Require(ctx context.Context) ([]Backup, error) {
 				"it starts with AGE-SECRET-KEY-")
 	}
 	return nil, cluster.NotFound("backup", "the bucket has no cluster backup").Because("it has no cluster-… directory at that URL").
-		WithHint("use the cluster's bucket URL, including its prefix, or restore a file: paas backup restore FILE --data DIR")
+		WithHint("if the bucket was just set, wait for its first backup: paas backup storage show\n" +
+			"use the cluster's bucket URL, including its prefix, or restore a file: paas backup restore FILE --data DIR")
 }
 
 // Unreadable explains a failed read of the bucket to users. It returns nil for nil.
@@ -44,7 +45,7 @@ func (r Repository) CheckOriginalStopped(ctx context.Context, st *cluster.State,
 		if x.Inherited == nil || x.Inherited.Volume == "" || x.Successor != "" { // the dates before a successor are wrong
 			continue
 		}
-		pieces, err := r.PiecesOf(ctx, x.ID)
+		pieces, err := r.piecesOf(ctx, x.ID)
 		if err != nil {
 			return Unreadable(err)
 		}
@@ -55,8 +56,8 @@ func (r Repository) CheckOriginalStopped(ctx context.Context, st *cluster.State,
 	return checkOriginal(all, newest, until)
 }
 
-// PiecesOf lists the backups of a volume or database in the same bucket.
-func (r Repository) PiecesOf(ctx context.Context, id cluster.ArchiveID) (archive.Pieces, error) {
+// piecesOf lists the backups of a volume or database in the same bucket.
+func (r Repository) piecesOf(ctx context.Context, id cluster.ArchiveID) (archive.Pieces, error) {
 	vault, err := archive.NewVault(r.Storage, id, r.Key)
 	if err != nil {
 		return nil, err

@@ -199,6 +199,8 @@ type NoteRehearsal struct {
 	ID        cluster.ArchiveID
 	Rehearsal cluster.Rehearsal
 	Backup    time.Time
+	// DamagedPacks is like Archive.DamagedPacks.
+	DamagedPacks string `cbor:",omitempty"`
 }
 
 func (c NoteRehearsal) apply(d *cluster.Draft) (Outcome, error) {
@@ -207,7 +209,7 @@ func (c NoteRehearsal) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	a, action := *found, "backup.failed"
-	if a.Rehearsal = &c.Rehearsal; !c.Rehearsal.Failed {
+	if a.Rehearsal, a.DamagedPacks = &c.Rehearsal, c.DamagedPacks; !c.Rehearsal.Failed {
 		action = "backup.rehearsed"
 	}
 	if !c.Backup.IsZero() {

@@ -16,7 +16,9 @@ var (
 
 // addedSinceFormat4 tells for each newer field why a server below level 6 never meets it.
 var addedSinceFormat4 = map[string]string{
-	"cluster.BackupSettings.former": "it is set from level 6 on",
+	"cluster.Archive.damaged_packs":      "packs exist from level 6 on",
+	"command.NoteRehearsal.DamagedPacks": "packs exist from level 6 on",
+	"cluster.BackupSettings.former":      "it is set from level 6 on",
 
 	"cluster.Secret.Links":         "a value with references needs level 6",
 	"cluster.Link.retired":         "it is set from level 6 on",

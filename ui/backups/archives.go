@@ -26,8 +26,8 @@ type archivesPage struct {
 // archive is the backups of a database or a volume.
 type archive struct {
 	api.ArchiveInfo
-	// Backups has the first second that restores each full backup, the newest first.
-	Backups  []time.Time
+	// Backups lists the full backups, the newest first.
+	Backups  []fullBackup
 	Timeline []span
 	Ticks    []chart.Tick
 	// Restorable is unset for the archive of an earlier volume of the same name, because a restore reads the newest.
@@ -38,6 +38,13 @@ type archive struct {
 type span struct {
 	X, Width string
 	From, To int64
+	Damaged  bool
+}
+
+// fullBackup has the first second that restores it.
+type fullBackup struct {
+	At      time.Time
+	Damaged bool
 }
 
 // archiveOf places the restorable periods of an archive between the oldest one and now.
@@ -47,15 +54,17 @@ func archiveOf(info api.ArchiveInfo, now time.Time) archive {
 		return a
 	}
 	for _, at := range slices.Backward(info.Full) {
-		a.Backups = append(a.Backups, api.BackupSpan{From: at}.First().In(now.Location()))
+		a.Backups = append(a.Backups, fullBackup{api.BackupSpan{From: at}.First().In(now.Location()),
+			slices.ContainsFunc(info.Damaged, at.Equal)})
 	}
 	const least = 0.8 // keeps a single backup wide enough to click
 	whole := max(now.Sub(info.Spans[0].From)*21/20, 5*time.Minute)
 	start := now.Add(-whole)
-	for _, s := range info.Spans {
+	for i, s := range slices.Concat(info.Spans, info.DamagedSpans()) {
 		x, width := float64(s.From.Sub(start))/float64(whole)*100, max(least, float64(s.To.Sub(s.From))/float64(whole)*100)
 		from := s.First().Unix()
-		a.Timeline = append(a.Timeline, span{chart.Coordinate(min(x, 100-width)) + "%", chart.Coordinate(width) + "%", from, max(from, s.To.Unix())})
+		a.Timeline = append(a.Timeline, span{chart.Coordinate(min(x, 100-width)) + "%", chart.Coordinate(width) + "%",
+			from, max(from, s.To.Unix()), i >= len(info.Spans)})
 	}
 	a.Ticks = chart.Ticks(start, now)
 	return a

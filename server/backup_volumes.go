@@ -1,0 +1,96 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"paas/cluster"
+	"paas/cluster/format"
+	"paas/server/archive"
+	"paas/server/archive/chunk"
+	"paas/server/databases"
+	"paas/server/extract"
+)
+
+// RestoredVolume is a volume in a backup of the state.
+type RestoredVolume struct {
+	App  cluster.AppName    `json:"app"`
+	Name cluster.VolumeName `json:"name"`
+	// Until is the time of its newest data in the bucket; zero if it has no backup.
+	Until time.Time `json:"until,omitzero"`
+	// Advice holds the options for a volume without a backup.
+	Advice string `json:"advice,omitempty"`
+
+	// source and pieces have the data until that time.
+	source *archive.Replicator
+	pieces archive.Pieces
+}
+
+// volumesIn describes the volumes of a state, with the data that a recovery would give them.
+func volumesIn(ctx context.Context, buckets *extract.Buckets, st *cluster.State) (all []RestoredVolume, err error) {
+	restored := databases.WithInheritedArchives(st, time.Now(), 0)
+	for v := range st.Volumes() {
+		app, err := st.App(v.App)
+		if err != nil || v.Destroyed || v.Incomplete || app.Service != nil && v.Name != app.Service.Volume() {
+			continue
+		}
+		found := RestoredVolume{App: v.App, Name: v.Name}
+		for _, point := range databases.RecoveryPoints(restored, v) {
+			source, err := buckets.Archive(ctx, point.Archive)
+			if err != nil {
+				return nil, err
+			}
+			if spans := source.Summary().Spans; len(spans) > 0 {
+				if found.Until = spans[len(spans)-1].To; !point.Moment.IsZero() && point.Moment.Before(found.Until) {
+					found.Until = point.Moment
+				}
+				found.source, found.pieces = source, source.Pieces().For(found.Until)
+				break
+			}
+		}
+		if found.Until.IsZero() {
+			found.Advice = databases.AdviceWithoutBackup(app, v)
+		}
+		if v.Written || !found.Until.IsZero() {
+			all = append(all, found)
+		}
+	}
+	return all, nil
+}
+
+func (v RestoredVolume) backupCommand() string {
+	return fmt.Sprintf("paas volumes backup %s -a %s", v.Name, v.App)
+}
+
+func (v RestoredVolume) checkPacks(ctx context.Context) error {
+	return v.source.CheckPacks(ctx, v.pieces[0])
+}
+
+func (v RestoredVolume) readData(ctx context.Context) error {
+	return v.source.Read(ctx, v.pieces, io.Discard)
+}
+
+// verifyVolumes returns an error that names all volumes whose newest backup fails check because it is damaged.
+func verifyVolumes(ctx context.Context, volumes []RestoredVolume, check func(RestoredVolume, context.Context) error) error {
+	var faults, commands []string
+	for _, v := range volumes {
+		if len(v.pieces) == 0 {
+			continue
+		}
+		if err := check(v, ctx); errors.Is(err, archive.ErrNoIntactCopy) || errors.Is(err, chunk.ErrUndecodable) {
+			faults = append(faults, fmt.Sprintf("volume %s of %s: %v", v.Name, v.App, err))
+			commands = append(commands, fmt.Sprintf("let the cluster find and repair it: %s --verify", v.backupCommand()))
+		} else if err != nil {
+			return err
+		}
+	}
+	if len(faults) == 0 {
+		return nil
+	}
+	return cluster.Conflict("data_backup", "the newest backup of %s is damaged", format.Count(len(faults), "volume")).
+		Because("%s", format.Excerpt(strings.Join(faults, "; "), 1000)).WithHint(strings.Join(commands, "\n"))
+}
