@@ -126,6 +126,7 @@ func projectOperations() map[string]modelOperation {
 func clusterOperations() map[string]modelOperation {
 	return map[string]modelOperation{
 		"grant roles":         {1, (*model).grantRoles, byNobody},
+		"replace the bucket":  {1, (*model).replaceBucket, byNobody},
 		"look around":         {1, (*model).lookAround, byNobody},
 		"claim a project":     {1, (*model).claimProject, byNobody},
 		"issue credentials":   {1, (*model).issueCredentials, byNobody},

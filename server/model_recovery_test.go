@@ -118,7 +118,7 @@ func (m *model) restoreOnNewHost(like *host, from BucketSource) (*host, error) {
 	h.catalogs, h.registry, h.raftTimeout, h.token = like.catalogs, like.registry, like.raftTimeout, like.token
 	h.agent.programs, h.agent.memoryBytes, h.agent.disk.dump = m.programs, like.agent.memoryBytes, "empty"
 	b, err := RestoreBucket(m.ctx(), h.dir, from)
-	if err != nil || b.Warnings != nil || b.LostRepositories != nil {
+	if err != nil || len(b.Warnings) != len(like.server.Store.State().BackupSettings().Former) || b.LostRepositories != nil {
 		return nil, fmt.Errorf("the restore returns %+v, %v", b, err)
 	}
 	h.start()

@@ -101,7 +101,7 @@ func dataScenarios() map[string]string {
 			download a volume; schedule backups`,
 		"a recovery brings everything back": `
 			add a bucket @site/web; restore a database in place @ 1; import a volume; test a restore; lose everything;
-			restore a volume in place; let days pass @ 2; lose everything; apply @ 1; roll back`,
+			restore a volume in place; replace the bucket; let days pass @ 2; lose everything; apply @ 1; roll back`,
 		"a rehearsal changes nothing": `
 			viewer: rehearse @staging!; rehearse @ 1; rename a database; rename; restore a database in place; rehearse;
 			rotate; rehearse in a task`,

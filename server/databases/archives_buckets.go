@@ -112,7 +112,7 @@ func (a *Backups) needsBucket(ctx context.Context, former cluster.FormerBucket) 
 func formerBucketWarnings(settings *cluster.BackupSettings) (all []string) {
 	for _, former := range settings.Former {
 		all = append(all, "the former bucket "+former.Bucket.URL+" may have the only copy of some backups; "+
-			"keep it and its key until paas has copied them, and records the event bucket.released")
+			"keep it and its key until they are copied or have expired, when paas records the event bucket.released")
 	}
 	return all
 }

@@ -1,0 +1,57 @@
+package server
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"paas/cluster"
+	"paas/server/extract"
+)
+
+// replaceBucket moves the backups to another bucket, at times while the servers cache none. It empties the old bucket when the
+// cluster has released it, and extracts the volumes from the new one.
+func (m *model) replaceBucket(_ cluster.AppName, n int) error {
+	if err := m.prepare(func() error {
+		m.asked = append(m.asked, "setting backup-cache")
+		return m.leader().set("backup-cache=" + pick([]string{"0", "1G"}, n))
+	}); err != nil {
+		return err
+	}
+	if err := m.fillBucket(); err != nil {
+		return err
+	}
+	old := m.s3
+	m.s3 = nil
+	if err := m.fillBucket(); err != nil {
+		return err
+	}
+	if passTime(bucketDelay); len(m.state().BackupSettings().Former) == 0 {
+		old.Lock()
+		clear(old.Objects)
+		old.Unlock()
+	} else if !slices.ContainsFunc(slices.Collect(m.state().Archives()), func(x *cluster.Archive) bool { return x.Inherited != nil }) {
+		return fmt.Errorf("the old bucket is still needed after %v", 2*bucketDelay) // only inherited archives are never copied
+	}
+	return m.extractVolumes()
+}
+
+// extractVolumes requires that the bucket alone gives the files of each volume.
+func (m *model) extractVolumes() error {
+	q := m.leader().extractRequest(m.bucket)
+	for v, want := range m.recoverableData() {
+		if m.state().LookupApp(v.App).Service != nil {
+			continue
+		}
+		var got strings.Builder
+		q.App, q.Volume = v.App, v.Name
+		b, err := extract.Find(m.ctx(), q)
+		if err == nil {
+			err = b.Read(m.ctx(), &got)
+		}
+		if err != nil || got.String() != want {
+			return fmt.Errorf("volume %s of %s is extracted as %q instead of %q: %v", v.Name, v.App, titleOf(got.String()), titleOf(want), err)
+		}
+	}
+	return nil
+}
