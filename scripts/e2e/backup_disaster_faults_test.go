@@ -95,6 +95,7 @@ func TestFaultAllHostsLost(t *testing.T) {
 	f.must(f.home, "services", "create", "mariadb", "legacy", "--node", "h2", "--plan", "tiny")
 	f.deployShop()
 	f.must(f.home, "volumes", "create", "scratch", "-a", "shop", "--node", "h1")
+	f.must(f.home, "volumes", "backup", "scratch", "--schedule", "off", "-a", "shop")
 	f.must(f.home, "volumes", "attach", "scratch", "/scratch", "--process", "worker", "-a", "shop")
 	f.must(f.home, "scale", "worker=1", "-a", "shop")
 	f.must(f.home, "services", "console", "kv", "--", "set", "greeting", "hello")
@@ -142,7 +143,7 @@ func TestFaultAllHostsLost(t *testing.T) {
 		m.powerOff()
 	}
 	files := func() []string {
-		out, _, _ := f.shell(folder, "find backups -type f -name '*.age' -printf '%p %s %T@\n'")
+		out, _, _ := f.shell(folder, "find backups -type f -regex '.*[.]age\\|.*[.]pack' -printf '%p %s %T@\n'")
 		return strings.Split(out, "\n")
 	}
 	before := files()
