@@ -18,11 +18,12 @@ const (
 
 // DataRollback asks for a rollback of an app together with its data. It is previewed, and then run as a task.
 type DataRollback struct {
-	To        cluster.ReleaseVersion `json:"to,omitempty" minimum:"0" doc:"By default, the release before the latest new code that has a restore point"`
-	Before    cluster.ReleaseVersion `json:"before,omitempty" minimum:"0" doc:"Return to the data from before this release; by default, the first later one that could change it"`
-	Databases []cluster.AppName      `json:"databases,omitempty" maxItems:"20" doc:"Roll back exactly these linked databases"`
-	Volumes   []string               `json:"volumes,omitempty" maxItems:"50" doc:"Roll back exactly these volumes, named as in the preview. If either list is set, all other data stays"`
-	IfPlan    string                 `json:"if_plan,omitempty" doc:"The ID of the preview's plan; a task requires it as the confirmation"`
+	To     cluster.ReleaseVersion `json:"to,omitempty" minimum:"0" doc:"By default, the release before the latest new code that has a restore point"`
+	Before cluster.ReleaseVersion `json:"before,omitempty" minimum:"0" doc:"Use the data from before this release; by default, the next that could change it"`
+
+	Databases []cluster.AppName `json:"databases,omitempty" maxItems:"20" doc:"Roll back exactly these linked databases"`
+	Volumes   []string          `json:"volumes,omitempty" maxItems:"50" doc:"Roll back exactly these volumes, named as in the preview; unlisted data stays"`
+	IfPlan    string            `json:"if_plan,omitempty" doc:"The ID of the preview's plan; a task requires it as the confirmation"`
 
 	KeepConfig bool `json:"keep_config,omitempty" doc:"Keep the current environment variables"`
 }
@@ -83,27 +84,24 @@ func (p *DataPlan) Lines() (lines []DataLine) {
 	add := func(sign, text string, args ...any) {
 		lines = append(lines, DataLine{sign, fmt.Sprintf(text, args...)})
 	}
-	for _, db := range p.Databases {
-		if db.Stays != "" {
-			add("=", "%s stays, because %s", db.Name, db.Stays)
-			continue
-		}
-		add("~", "%s returns to %s, before %s", db.Name, format.Second(db.Moment), p.Before)
-		add("!", "the writes of the last %s stay behind in volume %s", roundedUp(db.Behind), db.Kept)
-		for _, other := range db.Others {
-			add("!", "%s is linked to %s too: it keeps its code, and reconnects to that data", other, db.Name)
-		}
-	}
-	for _, v := range p.Volumes {
+	// shared is the format of the line for another app that uses the data.
+	describe := func(kind, shared string, v VolumeRollback) {
 		if v.Stays != "" {
-			add("=", "volume %s stays, because %s", v.Name, v.Stays)
-			continue
+			add("=", "%s stays, because %s", kind+v.Name, v.Stays)
+			return
 		}
-		add("~", "volume %s returns to %s, before %s", v.Name, format.Second(v.Moment), p.Before)
+		add("~", "%s returns to %s, before %s", kind+v.Name, format.Second(v.Moment), p.Before)
 		add("!", "the writes of the last %s stay behind in volume %s", roundedUp(v.Behind), v.Kept)
 		for _, other := range v.Others {
-			add("!", "%s mounts %s: it keeps its code, and restarts with that data", other, v.Name)
+			add("!", shared, other, v.Name)
 		}
+	}
+	for _, db := range p.Databases {
+		describe("", "%s is linked to %s too: it keeps its code, and reconnects to that data",
+			VolumeRollback{string(db.Name), db.Stays, db.Moment, db.Behind, db.Kept, db.Others})
+	}
+	for _, v := range p.Volumes {
+		describe("volume ", "%s mounts %s: it keeps its code, and restarts with that data", v)
 	}
 	return lines
 }

@@ -228,7 +228,7 @@ type RunResult struct {
 	Duration  time.Duration  `json:"duration_ns,omitempty"`
 	// RecordedAt is the leader's time at which it entered the history.
 	RecordedAt time.Time `json:"recorded_at,omitzero"`
-	// Undone is set while a rollback with data has taken back the changes of this run.
+	// Undone is set while a rollback with data has reverted the changes of this run.
 	Undone bool `json:"-" cbor:"undone,omitempty"`
 }
 

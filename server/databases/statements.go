@@ -38,7 +38,7 @@ func (s *Manager) endAbandoned(ctx context.Context, name cluster.AppName) {
 
 // Blockers describes the sessions that keep a statement waiting for a lock in the databases that an app is linked to. The
 // keys identify the sessions. A description has no part of a statement, whose values may be secret. A database that does
-// not respond has an entry that says so.
+// not respond has an entry for that failure.
 func (s *Manager) Blockers(ctx context.Context, name cluster.AppName) map[string]string {
 	app := s.Store.State().LookupApp(name)
 	if app == nil {

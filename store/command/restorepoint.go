@@ -85,7 +85,7 @@ func migrationPoints(s *cluster.State, x *cluster.Deployment) (all []cluster.Res
 	return all
 }
 
-// invertRuns records that a swap has taken back the changes of runs, or has brought them back.
+// invertRuns records that a swap has reverted the changes of runs, or has restored them.
 func invertRuns(d *cluster.Draft, runs []cluster.RunRef) {
 	for _, run := range runs {
 		app := d.State().AppWithID(run.Job.App)
