@@ -30,6 +30,7 @@ const alertImageOutdated AlertName = "image-outdated"
 const (
 	alertCommitHeld   AlertName = "commit-held"
 	alertDataRollback AlertName = "data-rollback-needed"
+	alertWritesLost   AlertName = "writes-lost"
 )
 
 // DefaultAlertRules returns the built-in rules, which are on by default. An operator's rule replaces the built-in rule
@@ -103,6 +104,8 @@ var defaultAlertRules = []AlertRule{
 		Summary: "volume {{volume}} of {{app}} is missing or empty on its node"},
 	{Name: "volume-unwritable", Severity: SeverityCritical, For: 30 * time.Second, Query: `paas_volume_unwritable == 1`,
 		Summary: "volume {{volume}} of {{app}} on node {{node}} is not writable: its disk is {{reason}}"},
+	{Name: alertWritesLost, Severity: SeverityWarning, Query: `time() - paas_volume_reset_timestamp_seconds < 3600`,
+		Summary: "volume {{volume}} of {{app}} was reset to older data, and lacks any later writes; see: paas events -a {{app}}"},
 	{Name: "data-backup-gap", Severity: SeverityWarning, Query: `paas_volume_backup_gap == 1`,
 		Summary: "point-in-time recovery of {{app}} has a gap"},
 	{Name: "data-backup-late", Severity: SeverityCritical, Query: `paas_volume_backup_overdue_seconds / 60 > 30`,
@@ -190,7 +193,9 @@ func (s *State) AlertRules() []AlertRule {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertImageOutdated })
 	}
 	if s.Settings().FeatureLevel < LevelOrigins {
-		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertCommitHeld || r.Name == alertDataRollback })
+		all = slices.DeleteFunc(all, func(r AlertRule) bool {
+			return r.Name == alertCommitHeld || r.Name == alertDataRollback || r.Name == alertWritesLost
+		})
 	}
 	if s.Settings().FeatureLevel < LevelRedundancy {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == AlertRedundancyLost })

@@ -247,6 +247,20 @@ type HeldVolume struct {
 	Born       int64         `json:"-" cbor:"born,omitempty"`
 	DockerName string        `json:"docker_name"`
 	Content    VolumeContent `json:"content,omitempty"`
+	// Unseen is the latest period in which no agent ran with the volume, according to its disk. A backup from that period
+	// shows that the disk was reset to a snapshot.
+	Unseen UnseenPeriod `json:"-" cbor:"unseen,omitempty"`
+}
+
+// UnseenPeriod has Unix times in seconds, by the clock of a node. The zero value means none.
+type UnseenPeriod struct {
+	From int64 `json:"from,omitempty"`
+	To   int64 `json:"to,omitempty"`
+}
+
+// Contains reports whether t is in the period even if the clocks differ, or a power cut has lost the last sign of life.
+func (p UnseenPeriod) Contains(t time.Time) bool {
+	return t.Sub(time.Unix(p.From, 0)) > 2*time.Minute && time.Unix(p.To, 0).Sub(t) > time.Minute
 }
 
 // temporarySuffixRE matches the end of a name that a volume had when it was created as a standby, or for a refill.

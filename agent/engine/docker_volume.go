@@ -114,6 +114,7 @@ func (d *Docker) ListVolumes(ctx context.Context) ([]cluster.HeldVolume, error) 
 		held := heldVolume(v)
 		content, unsaved := d.content(ctx, v)
 		held.Content, err = content, errors.Join(err, unsaved)
+		held.Unseen = volumemark.Touch(v.Mountpoint, time.Now())
 		out = append(out, held)
 	}
 	return out, err

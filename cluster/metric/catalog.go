@@ -62,6 +62,7 @@ const (
 	ServiceFailover         = "paas_service_failover_timestamp_seconds"
 	ServicePaused           = "paas_service_failover_paused"
 	VolumeMissing           = "paas_volume_missing"
+	VolumeReset             = "paas_volume_reset_timestamp_seconds"
 	VolumeUnwritable        = "paas_volume_unwritable"
 	ArchiveGap              = "paas_volume_backup_gap"
 	ArchiveOverdue          = "paas_volume_backup_overdue_seconds"
@@ -164,6 +165,7 @@ var metrics = []Metric{
 	{ServiceWritable, "gauge", "1 if a test write to a database committed, else 0"},
 	{ServiceFailover, "gauge", "Unix time of a database's last unplanned failover"},
 	{ServicePaused, "gauge", "1 while a database's automatic failover is paused, else 0"},
+	{VolumeReset, "gauge", "time at which a recovery or a disk snapshot last reset a volume to older data"},
 	{VolumeMissing, "gauge", "1 if a volume that had data is missing or empty on its node, else 0"},
 	{VolumeUnwritable, "gauge", "1 if a volume's disk is not writable, else 0, by reason: hung, full or failing"},
 	{ArchiveGap, "gauge", "1 if point-in-time recovery has a recent gap, else 0"},

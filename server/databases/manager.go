@@ -51,6 +51,7 @@ func (s *Manager) Part() control.Part {
 			{Name: "former buckets", Run: a.releaseBuckets},
 			{Name: "restore of volumes", Run: a.refill},
 			{Name: "volumes", Run: a.keepVolumes},
+			{Name: "resets of volumes", Run: a.watchResets},
 			offsite.Loop(a.Plane),
 		},
 		Routes: []control.PeerRoute{control.ServerRoute(archive.Route, a.local.ServeHTTP)},
@@ -60,7 +61,7 @@ func (s *Manager) Part() control.Part {
 			all.Volumes = adoption.New(s.Plane, adoption.Config{Volumes: &volumeService{s.Plane, a.volumes}, Nodes: a.sessions,
 				Filled: a.volumes.NoteFilled})
 		},
-		Metrics: func(*cluster.State) []metric.SampleSet { return s.readings() },
+		Metrics: func(st *cluster.State) []metric.SampleSet { return append(s.readings(), resetSamples(st)...) },
 	}
 }
 

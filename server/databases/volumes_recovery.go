@@ -83,6 +83,7 @@ func (s *volumeService) orphan(st *cluster.State, id cluster.VolumeID, node stri
 		return scheduler.Orphan{}, cluster.Conflict("volume_node", "more than one node has an orphaned volume %s", id).
 			WithHint("choose one with --node; see: paas volumes orphans")
 	}
+	found[0].Unseen = cluster.UnseenPeriod{} // older servers cannot decode a command with it
 	return found[0], nil
 }
 

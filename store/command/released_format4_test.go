@@ -41,6 +41,10 @@ var addedSinceFormat4 = map[string]string{
 	"cluster.VolumeCopy.volumes":         "CheckLevel refuses a BeginCopy with it below level 6",
 	"cluster.VolumeCopy.part":            "CheckLevel refuses a BeginCopy with it below level 6",
 
+	"cluster.HeldVolume.unseen": "it is cleared before a command gets the volume",
+	"cluster.UnseenPeriod.from": "it is part of HeldVolume.unseen",
+	"cluster.UnseenPeriod.to":   "it is part of HeldVolume.unseen",
+
 	"cluster.Join.issuer":        "Downgrade removes it below level 6",
 	"cluster.ManualJob.set_by":   "SetJob fills it from level 6 on",
 	"cluster.Token.issuer":       "Downgrade removes it below level 6",
