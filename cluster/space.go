@@ -118,13 +118,20 @@ func (s Space) Describe() format.Value {
 
 func gigabytes(n int64) float64 { return float64(n) / (1 << 30) }
 
-// MissingForRestore returns the space that a node lacks for sizeBytes of data. It assumes the roomiest file system, because
-// a refusal must be certain, and a restore that fills the disk is discarded.
+// RestoreBytes returns the space that the restore of a database with sizeBytes of data takes, including its log.
+func RestoreBytes(sizeBytes int64) int64 { return sizeBytes + sizeBytes/4 + 256<<20 }
+
+// MissingForRestore is MissingSpace for the restore of a database.
 func MissingForRestore(spaces []Space, sizeBytes int64) int64 {
+	return MissingSpace(spaces, RestoreBytes(sizeBytes))
+}
+
+// MissingSpace returns the space that a node lacks for sizeBytes of files. It assumes the roomiest file system, because
+// a refusal must be certain, and a copy that fills the disk is discarded.
+func MissingSpace(spaces []Space, sizeBytes int64) int64 {
 	if len(spaces) == 0 {
 		return 0
 	}
 	roomiest := slices.MaxFunc(spaces, func(a, b Space) int { return cmp.Compare(a.FreeBytes, b.FreeBytes) })
-	const logBytes = 256 << 20
-	return max(0, sizeBytes+sizeBytes/4+logBytes-roomiest.FreeBytes)
+	return max(0, sizeBytes-roomiest.FreeBytes)
 }

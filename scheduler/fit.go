@@ -84,6 +84,23 @@ func NoRoomFor(s *cluster.State, app cluster.AppName, proc cluster.Process, node
 	return explainHosts(hosts, d, nil)
 }
 
+// NoRoomForAll returns why a node cannot take one more replica of all processes together, or nil if it can.
+func NoRoomForAll(s *cluster.State, procs []cluster.Process, node cluster.NodeID) []string {
+	w := newWorld(s)
+	i, known := w.byID[node]
+	if !known {
+		return NoRoomFor(s, "", cluster.Process{}, node)
+	}
+	for _, proc := range procs {
+		d := w.demandOfProcess(proc, "")
+		if refused(&w.hosts[i], d) != nil {
+			return explainHosts(w.hosts[i:i+1], d, nil)
+		}
+		w.reserve(i, d)
+	}
+	return nil
+}
+
 // StandbyNode chooses the host for the standby of a database on primary: the freest one with room, in another zone
 // if possible. If there is none, it says why, node by node.
 func StandbyNode(s *cluster.State, proc cluster.Process, arch string, primary *cluster.Node) (cluster.NodeID, []string) {

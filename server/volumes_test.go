@@ -144,7 +144,7 @@ func (d *stubDisk) file(ctx context.Context, in mesh.VolumeRequest, t mesh.Termi
 	out := d.read(in.Volume.Volume)
 	switch in.Files.Action {
 	case mesh.FilesList:
-		out = fmt.Sprintf(`{"files": [{"name": %q, "type": "file"}]}`, in.Files.Path)
+		out = fmt.Sprintf(`{"files": [{"name": %q, "type": "file", "bytes": %d}]}`, in.Files.Path, len(out))
 	case mesh.FilesWrite:
 		content, err := io.ReadAll(mesh.Input(ctx, t))
 		if err == nil {

@@ -140,7 +140,7 @@ func (a *Backups) nodeInPlace(st *cluster.State, app *cluster.App, old *cluster.
 				Because("volume %s must be on the same node as volume %s", old.Name, other.Name).WithHint("omit --node")
 		}
 	}
-	return node, roomForMove(st, old, node)
+	return node, roomForMove(st, node, old)
 }
 
 // chooseInPlace sets the backup that c restores.

@@ -65,8 +65,13 @@ func (a *Backups) planCopy(
 		return begin, nil, err
 	}
 	if in.Action == api.CopyMove {
-		err = a.planMove(st, &begin, source)
+		err = a.planMove(ctx, st, &begin, source)
 		return begin, nil, err
+	}
+	if in.Action == api.CopyClone {
+		if err := a.checkSpace(ctx, st, begin.Node, source); err != nil {
+			return begin, nil, err
+		}
 	}
 	return begin, backup, a.absentNode(st, begin.Node, st.VolumeByID(app, begin.Copy.Source))
 }
@@ -136,18 +141,32 @@ func nodeForCopy(st *cluster.State, v *cluster.Volume, in api.CopyVolume) (node 
 	return scheduler.PickNode(st, cluster.Process{}, "")
 }
 
-// roomForMove refuses a node on which the volume's replica could not start.
-func roomForMove(st *cluster.State, v *cluster.Volume, node cluster.NodeID) error {
-	refused := cluster.Conflict("volume_node", "volume %s was not moved", v.Name).WithHint("choose another node with --node; see: paas nodes")
-	if node == "" || node == v.Node {
-		return refused.Because("it is already on %s, and no other node was given", control.NodeName(st, v.Node))
+// roomForMove refuses a node on which the replicas of the volumes could not start.
+func roomForMove(st *cluster.State, node cluster.NodeID, all ...*cluster.Volume) error {
+	refused := cluster.Conflict("volume_node", "volume %s was not moved", all[0].Name).
+		WithHint("choose another node with --node; see: paas nodes")
+	if node == "" || node == all[0].Node {
+		return refused.Because("it is already on %s, and no other node was given", control.NodeName(st, all[0].Node))
 	}
-	for _, a := range v.Attachments() {
-		if app, err := st.App(v.AppOf(a)); err == nil {
-			if reasons := scheduler.NoRoomFor(st, "", releaseplan.ProcessesOf(st, app.Name, app.Current)[a.Process], node); reasons != nil {
+	var running []cluster.Process
+	counted := map[cluster.ProcessRef]bool{}
+	for _, v := range all {
+		for _, a := range v.Attachments() {
+			app := st.LookupApp(v.AppOf(a))
+			if app == nil {
+				continue
+			}
+			process := releaseplan.ProcessesOf(st, app.Name, app.Current)[a.Process]
+			if reasons := scheduler.NoRoomFor(st, "", process, node); reasons != nil {
 				return refused.Because("%s", strings.Join(reasons, "; "))
 			}
+			if ref := (cluster.ProcessRef{App: app.Identity(), Type: a.Process}); !counted[ref] && app.Quantity(a.Process) > 0 {
+				counted[ref], running = true, append(running, process)
+			}
 		}
+	}
+	if reasons := scheduler.NoRoomForAll(st, running, node); reasons != nil {
+		return refused.Because("its %d replicas do not fit together: %s", len(running), strings.Join(reasons, "; "))
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // planMove adds all volumes that move with source to begin, and checks them.
-func (a *Backups) planMove(st *cluster.State, begin *command.BeginCopy, source *cluster.Volume) error {
+func (a *Backups) planMove(ctx context.Context, st *cluster.State, begin *command.BeginCopy, source *cluster.Volume) error {
 	all := st.VolumesToMove(source, begin.Node)
 	if len(all) > 1 || st.Settings().FeatureLevel >= cluster.LevelLiveMoves {
 		begin.Copy.Volumes = cluster.VolumeNames(all)
@@ -27,12 +27,14 @@ func (a *Backups) planMove(st *cluster.State, begin *command.BeginCopy, source *
 	if !slices.ContainsFunc(all, func(v *cluster.Volume) bool { return v.Written }) {
 		return fmt.Errorf("volume %s has no data yet", source.Name)
 	}
+	err := roomForMove(st, begin.Node, all...)
 	for _, v := range all {
-		if err := cmp.Or(roomForMove(st, v, begin.Node), a.absentNode(st, begin.Node, v)); err != nil {
-			return err
-		}
+		err = cmp.Or(err, a.absentNode(st, begin.Node, v))
 	}
-	return nil
+	if err != nil {
+		return err
+	}
+	return a.checkSpace(ctx, st, begin.Node, all...)
 }
 
 // moveVolumes makes one attempt at a live move.

@@ -29,6 +29,8 @@ type Databases interface {
 type Volumes interface {
 	SaveRestorePoint(ctx context.Context, r *control.Report, id cluster.ArchiveID) error
 	MarkBackup(ctx context.Context, v *cluster.Volume, since time.Time) cluster.DataPoint
+	VolumeBytes(ctx context.Context, v *cluster.Volume) int64
+	BackupBytes(ctx context.Context, p cluster.DataPoint) int64
 	AwaitUsers(ctx context.Context, v *cluster.Volume) error
 }
 

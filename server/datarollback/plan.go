@@ -230,7 +230,7 @@ func (p *plan) addDatabase(ctx context.Context, db *cluster.App, entry *api.Data
 	case !recorded:
 		err = p.unrestorable(point, "that release did not record it; it was linked or upgraded later, or paas was")
 	case p.change.SwapsData:
-		err = p.checkKept(v, point)
+		err = p.checkKept(ctx, v, point)
 	default:
 		if point.Moment, err = p.momentOf(ctx, db, point); !hasLog(db) {
 			entry.Moment = point.Moment
@@ -243,7 +243,7 @@ func (p *plan) addDatabase(ctx context.Context, db *cluster.App, entry *api.Data
 }
 
 // checkKept returns an error unless the kept volume of a point can replace v.
-func (p *plan) checkKept(v *cluster.Volume, point cluster.DataPoint) error {
+func (p *plan) checkKept(ctx context.Context, v *cluster.Volume, point cluster.DataPoint) error {
 	kept := p.st.VolumeByID(v.App, point.Volume)
 	if kept == nil || kept.Destroyed {
 		return p.unrestorable(point, "the volume with that data was destroyed, or has been used again")
@@ -252,7 +252,7 @@ func (p *plan) checkKept(v *cluster.Volume, point cluster.DataPoint) error {
 		return err
 	}
 	p.warn("volume %s is copied from node %s first, and stays there", kept.Name, control.NodeName(p.st, kept.Node))
-	return p.config.Databases.CheckAvailable(p.st, v)
+	return cmp.Or(p.config.Databases.CheckAvailable(p.st, v), p.reserveSpace(v, p.config.Volumes.VolumeBytes(ctx, kept)))
 }
 
 func (p *plan) unrestorable(point cluster.DataPoint, why string) error {
@@ -283,12 +283,17 @@ func (p *plan) momentOf(ctx context.Context, db *cluster.App, point cluster.Data
 
 func (p *plan) checkRoom(v *cluster.Volume) error {
 	size, err := p.config.Databases.RestoreNeeds(p.st, v)
-	p.needs[v.Node] += size
-	if missing := cluster.MissingForRestore(p.config.Spaces(v.Node), p.needs[v.Node]); missing > 0 {
-		return refused().Because("node %s lacks %s of disk space for a second copy of %s", control.NodeName(p.st, v.Node),
-			format.Bytes(missing), v.App).WithHint(cluster.FreeSpaceAdvice)
+	return cmp.Or(p.reserveSpace(v, cluster.RestoreBytes(size)), err)
+}
+
+// reserveSpace returns an error unless a replacement of v fits on its node, along with all earlier ones.
+func (p *plan) reserveSpace(v *cluster.Volume, sizeBytes int64) error {
+	p.needs[v.Node] += sizeBytes
+	if missing := cluster.MissingSpace(p.config.Spaces(v.Node), p.needs[v.Node]); missing > 0 {
+		return refused().Because("node %s lacks %s of disk space for a second copy of %s's volume %s", control.NodeName(p.st, v.Node),
+			format.Bytes(missing), v.App, v.Name).WithHint(cluster.FreeSpaceAdvice)
 	}
-	return err
+	return nil
 }
 
 func (p *plan) warn(text string, args ...any) {

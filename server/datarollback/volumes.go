@@ -108,11 +108,13 @@ func (p *plan) addVolume(ctx context.Context, v *cluster.Volume, point cluster.D
 		return err
 	}
 	if p.change.SwapsData {
-		entry.Moment, err = p.change.at(), p.checkKept(v, point)
+		entry.Moment, err = p.change.at(), p.checkKept(ctx, v, point)
 	} else if entry.Moment, err = p.config.Databases.Restorable(ctx, point); err != nil {
 		err = p.unrestorable(point, control.FailureText(err))
 	} else if !entry.Moment.Equal(point.Moment) { // a restore point is never thinned, so an older backup is no substitute
 		err = p.unrestorable(point, "no running server has the backup from "+format.Second(point.Moment))
+	} else {
+		err = p.reserveSpace(v, p.config.Volumes.BackupBytes(ctx, point))
 	}
 	entry.Kept, entry.Behind = p.st.KeptName(owner, v.Name), max(0, p.begin.At.Sub(entry.Moment))
 	entry.Others = slices.DeleteFunc(usersOf(v), func(other cluster.AppName) bool { return other == p.app.Name || !p.visible(other) })
