@@ -319,3 +319,20 @@ func TestARestoreInPlaceNamesTheOtherLostVolumeInsteadOfWaiting(t *testing.T) {
 		p.wantRunning("blog", p.h)
 	})
 }
+
+func TestAMoveAndACloneShowTheRemainingTime(t *testing.T) {
+	for action, want := range map[string]string{api.CopyMove: " of 640 KiB, ", api.CopyClone: " of 320 KiB, "} {
+		runInBubble(t, action, func(t *testing.T) {
+			p := withTwoVolumes(t)
+			p.write(strings.Repeat("x", 320<<10-len(" of data")))
+			p.proceed()
+			p.h.agent.disk.with(func() { p.h.agent.disk.pace = time.Second })
+			var shown string
+			in := api.CopyVolume{Action: action, Name: "copy", Node: string(p.other.agent.node.ID)}
+			p.h.must(errorOf(p.h.client.CopyVolume(t.Context(), "blog", "data", in, func(p api.Progress) { shown += p.Text + "\n" })))
+			if !strings.Contains(shown, want) || !strings.Contains(shown, "s left") {
+				t.Error(shown)
+			}
+		})
+	}
+}

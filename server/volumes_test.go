@@ -23,6 +23,7 @@ import (
 	"paas/server/control"
 	"paas/services"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // stubDisk holds the volumes of a stubAgent.
@@ -34,6 +35,8 @@ type stubDisk struct {
 	hang, full bool
 	// slow keeps the first pass of a move from ending.
 	slow bool
+	// pace is the time that a read takes for each 32 KiB.
+	pace time.Duration
 	// unreadable lets the backups of volumes fail, and breaks lets them fail after their data.
 	unreadable, breaks bool
 	// dump is the backup of a database whose volume has no files. If it is set, the scripts of services succeed.
@@ -110,7 +113,12 @@ func (d *stubDisk) copy(ctx context.Context, in mesh.VolumeRequest, t mesh.Termi
 		if in.Increment {
 			content, err = asIncrement(mesh.Input(ctx, t), content)
 		}
+		var pace time.Duration
+		d.with(func() { pace = d.pace })
 		for part := range slices.Chunk(content, 32<<10) {
+			if pace > 0 {
+				err = cmp.Or(err, wait.Sleep(ctx, pace))
+			}
 			err = cmp.Or(err, t.Send(ctx, mesh.Frame{Kind: mesh.FrameStdout, Data: part}))
 		}
 		if d.with(func() { unreadable = d.breaks }); unreadable {

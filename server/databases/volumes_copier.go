@@ -204,7 +204,7 @@ func (a *Backups) transfer(
 		if source == nil {
 			return fmt.Errorf("volume %s was destroyed", c.From)
 		}
-		return a.readVolume(ctx, source, io.MultiWriter(w, r.Meter(0)))
+		return a.readVolume(ctx, source, io.MultiWriter(w, r.Meter(a.volumeBytes(ctx, source))))
 	}
 	request := mesh.VolumeRequest{App: target.App, Volume: st.RefOf(target).Mount}
 	return Piped(ctx, read, func(in io.Reader) error {

@@ -67,7 +67,11 @@ func (a *Backups) moveVolumes(ctx context.Context, r *control.Report, id cluster
 func (a *Backups) transferAll(ctx context.Context, r *control.Report, first *cluster.Volume) error {
 	st := a.Store.State()
 	r.Step("Copying %s to %s", cluster.VolumeList(first.Copy.Volumes), control.NodeName(st, first.Node))
-	meter := r.Meter(0)
+	var total int64
+	for _, target := range st.CopyTargets(first.Copy.ID) {
+		total += a.volumeBytes(ctx, st.VolumeByID(target.App, target.Copy.Source))
+	}
+	meter := r.Meter(total)
 	g, ctx := errgroup.WithContext(ctx)
 	stopped, relays := make(chan struct{}), map[cluster.VolumeID]*moveRelay{}
 	for _, target := range st.CopyTargets(first.Copy.ID) {
