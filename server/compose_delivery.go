@@ -37,6 +37,7 @@ func (s *Server) composeDelivery(
 	rollbacks := datarollback.New(s.Plane, datarollback.Config{Deployer: deployer.Deployer, Databases: s.data, Volumes: s.data,
 		Spaces: s.fleet.Spaces().Of})
 	deployer.Deployer.MarkDataWith(rollbacks.Mark)
+	deployer.Deployer.SavePointsWith(rollbacks.MarkNewImage)
 	tree := func(ctx context.Context, name cluster.ProjectName, commit string) (pipeline.Source, error) {
 		remote, err := remotes.Open(cluster.Unit{Project: name})
 		if err != nil {

@@ -193,8 +193,11 @@ func TestADataRollbackOfAProtectedServiceNeedsAnOperatorAndOutlastsAnApply(t *te
 		m := migrated{model: newModel(t)}
 		h, services := m.leader(), modelServices(0, 1)
 		services[0] = strings.Replace(services[0], "ports:", "x-paas: {release: [ok]}, ports:", 1)
-		_, good, _, err := m.backUpAndDamage("shop-db")
-		m.must(err, m.applyServices(services, m.confirm), m.settle())
+		v, err := m.mounted("shop-db")
+		m.must(err)
+		good := m.write(v)
+		m.must(m.applyServices(services, m.confirm), m.settle())
+		m.write(v)
 		developer, in := h.as(h.agentToken(h.client, "")), api.PreviewRequest{DataRollback: &api.DataRollback{}}
 		m.must(errorOf(developer.Preview(m.ctx(), "shop-web", in)))
 		m.must(errorOf(h.server.Store.Propose(m.ctx(), command.UpdateProject{By: control.Platform(), Name: "shop", Protected: new(true)})))

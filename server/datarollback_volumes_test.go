@@ -144,6 +144,12 @@ func TestADataRollbackNeverTakesAStaleBackupOfAVolume(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		m := newVolumeShop(t)
 		older, newer := m.updateTo(2)
+		m.eachVolume(func(v *cluster.Volume) string {
+			if v.App != "shop-db" {
+				m.must(errorOf(m.client().BackUp(m.ctx(), v.App, v.Name, api.BackUp{Action: api.BackUpOff}, nil)))
+			}
+			return ""
+		})
 		m.applyWeb(`image: "web:7", depends_on: [db]`)
 		m.wantError(errorOf(m.swapData("shop-web", api.DataRollback{}, 0)), "has no restore point")
 		_, good, _, err := m.backUpAndDamage("shop-db")
@@ -215,5 +221,30 @@ func TestADataRollbackTakesBackAMigrationServiceUntilTheNextApply(t *testing.T) 
 		m.must(errorOf(m.swapData("shop-migrate", api.DataRollback{}, 0)))
 		m.want(older, newer, "data", "files", "pages")
 		apply(3, 4)
+	})
+}
+
+func TestADataRollbackTakesBackAnImageThatAUserHasChanged(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		m := newVolumeShop(t)
+		m.must(errorOf(m.client().BackUp(m.ctx(), "shop-web", "data", api.BackUp{Action: api.BackUpOn}, nil)))
+		for _, change := range []func(){
+			func() { m.applyWeb(`image: "web:7", depends_on: [db]`) },
+			func() {
+				m.must(errorOf(m.client().DeployImage(m.ctx(), "shop-web", api.DeployImage{Image: "web:8"}, nil)))
+			},
+		} {
+			older := m.eachVolume(m.write)
+			change()
+			newer := m.eachVolume(m.write)
+			m.swap(api.DataRollback{}, 0)
+			m.want(older, newer, "files", "rows", "pages")
+		}
+
+		v, err := m.state().Volume("shop-web", "data")
+		m.must(err)
+		disk := m.diskOf(v)
+		disk.with(func() { disk.unreadable = true })
+		m.applyWeb(`image: "web:9"`)
 	})
 }

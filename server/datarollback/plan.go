@@ -328,7 +328,8 @@ func (p *plan) addWarnings() {
 		p.warn("the one-off command %s is stopped, and not started again", a.Instance())
 	}
 	p.warnOfVolumes()
-	byFile := p.change.DataAt.IsZero() || len(p.begin.Runs) > 0 || p.st.RunsOnce(p.app) // and not by an image update
+	update := p.app.OwnUpdates().Last
+	byFile := p.change.DataAt.IsZero() || len(p.begin.Runs) > 0 || update == nil || update.After+1 < p.change.Release
 	if r, err := p.st.Release(p.app.Name, p.app.Current); err == nil && r.Declaration != nil && !p.change.SwapsData && byFile {
 		p.warn("change the Compose file or its source too, or the next apply runs the migration again")
 	}

@@ -9,11 +9,15 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/datarefs"
+	"paas/server/releaseplan"
 	"paas/store/command"
 )
 
 // backupTime limits the backups before a migration service.
 const backupTime = 15 * time.Minute
+
+// imageBackupTime limits the backups before a user's deployment of another image, which may be urgent.
+const imageBackupTime = 3 * time.Minute
 
 func recordsPoints(st *cluster.State, app *cluster.App) bool {
 	return !st.Temporary(app) && st.Settings().FeatureLevel >= cluster.LevelOrigins
@@ -68,30 +72,71 @@ func (m *Manager) MarkMigration(ctx context.Context, r *control.Report, name clu
 		return command.CheckReleaseCommand(st, name)
 	}
 	ctx = control.AsPlatform(ctx)
-	began, volumes := time.Now(), volumesOf(st, app)
-	for _, db := range m.usedDatabases(st, app) {
-		if v, err := st.Volume(db.Name, db.Service.Volume()); err == nil && !hasLog(db) {
-			volumes = append(volumes, v)
-		}
-	}
-	m.backUp(ctx, r, volumes)
+	began := time.Now()
+	volumes := m.backUp(ctx, r, app, backupTime)
 	if point := m.RestorePoint(ctx, app, volumes, began); point != nil {
 		_, err = m.Store.Propose(ctx, command.RecordRestorePoint{By: control.Platform(), Deployment: x.ID, Point: *point})
 	}
 	return err
 }
 
-func (m *Manager) backUp(ctx context.Context, r *control.Report, volumes []*cluster.Volume) {
-	ctx, cancel := context.WithTimeout(ctx, backupTime)
+// MarkNewImage returns the restore point for a release that gives an app another prebuilt image, which may migrate its
+// volumes when it starts. It covers only volumes with scheduled backups, because a first backup could take hours and fill
+// the disks of the servers. A backup that fails causes only a warning.
+func (m *Manager) MarkNewImage(ctx context.Context, r *control.Report, p *releaseplan.Plan) (*cluster.RestorePoint, error) {
+	st := m.Store.State()
+	app := st.LookupApp(p.Command.App)
+	if app == nil || !recordsPoints(st, app) ||
+		!slices.ContainsFunc(volumesOf(st, app), func(v *cluster.Volume) bool { return scheduledArchive(st, v) != nil }) ||
+		!bringsUnmarkedImage(st, app, p) {
+		return nil, nil
+	}
+	ctx, began := control.AsPlatform(ctx), time.Now()
+	point := m.RestorePoint(ctx, app, m.backUp(ctx, r, app, imageBackupTime), began)
+	return point, context.Cause(ctx)
+}
+
+// bringsUnmarkedImage reports whether a plan deploys another prebuilt image, without the earlier point of a migration service.
+func bringsUnmarkedImage(st *cluster.State, app *cluster.App, p *releaseplan.Plan) bool {
+	current, err := st.Release(app.Name, app.Current)
+	if err != nil || p.Command.Prebuilt == "" || p.Command.Image.Digest == current.Image.Digest || st.RunsOnce(app) {
+		return false
+	}
+	after, err := releaseplan.Simulate(st, append(slices.Clone(p.Before), *p.Command)...)
+	if err != nil {
+		return false // the commit reports it
+	}
+	x := after.ActiveDeployment(app.Name)
+	return x != nil && x.DataAt.IsZero()
+}
+
+func scheduledArchive(st *cluster.State, v *cluster.Volume) *cluster.Archive {
+	if x := st.ArchiveOf(v.App, v.Name); x != nil && x.Scheduled {
+		return x
+	}
+	return nil
+}
+
+// backUp returns the volumes with the data of an app that has no log, and backs up those with scheduled backups.
+func (m *Manager) backUp(ctx context.Context, r *control.Report, app *cluster.App, limit time.Duration) []*cluster.Volume {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+	st := m.Store.State()
+	volumes := volumesOf(st, app)
+	for _, db := range m.usedDatabases(st, app) {
+		if v, err := st.Volume(db.Name, db.Service.Volume()); err == nil && !hasLog(db) {
+			volumes = append(volumes, v)
+		}
+	}
 	for _, v := range volumes {
-		if x := m.Store.State().ArchiveOf(v.App, v.Name); x != nil && x.Scheduled {
+		if x := scheduledArchive(m.Store.State(), v); x != nil {
 			r.Step("Backing up volume %s of %s", v.Name, v.App)
 			if err := m.config.Volumes.SaveRestorePoint(ctx, r, x.ID); err != nil {
 				r.Warn("the backup failed, so a rollback cannot return to this moment: " + control.FailureText(err))
 			}
 		}
 	}
+	return volumes
 }
 
 // unmarkedDeployment returns the deployment of a migration service whose next run needs a point, or nil. A repetition of

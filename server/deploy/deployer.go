@@ -52,6 +52,7 @@ type Deployer struct {
 	logCopies *logCopier
 	testApp   TestAppFunc
 	rehearse  RehearseFunc
+	savePoint PointFunc
 
 	mu        sync.Mutex
 	running   map[cluster.BuildID]context.CancelCauseFunc // guarded by mu

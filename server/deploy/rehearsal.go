@@ -70,7 +70,14 @@ func (d *Deployer) Gate(ctx context.Context, r *control.Report, c command.Create
 	return end, err
 }
 
-// gateAndCommit is commit after a rehearsal that the release requires.
+// PointFunc returns the restore point for the release of a plan, or nil if that needs none or the backups have failed. Its
+// only error is the cause of a context that ends during a backup.
+type PointFunc func(context.Context, *control.Report, *releaseplan.Plan) (*cluster.RestorePoint, error)
+
+// SavePointsWith makes sessions call save before each release without a restore point. Call it before the loops run.
+func (d *Deployer) SavePointsWith(save PointFunc) { d.savePoint = save }
+
+// gateAndCommit is commit after the rehearsal and the backups that the release requires.
 func (s *Session) gateAndCommit(ctx context.Context, a *releaseplan.Artifact, o releaseplan.Overrides) (*releaseplan.Plan, error) {
 	stoppable, stop := s.beforeRelease(ctx)
 	defer stop()
@@ -83,6 +90,9 @@ func (s *Session) gateAndCommit(ctx context.Context, a *releaseplan.Artifact, o 
 	}
 	end, err := s.d.Gate(stoppable, s.Report, *plan.Command, plan.Before...)
 	defer end()
+	if err == nil && o.RestorePoint == nil && s.d.savePoint != nil {
+		o.RestorePoint, err = s.d.savePoint(stoppable, s.Report, plan)
+	}
 	cause := context.Cause(stoppable)
 	if errors.Is(cause, errBuildCancelled) {
 		return nil, cause
