@@ -52,7 +52,9 @@ func volumesIn(ctx context.Context, buckets *extract.Buckets, st *cluster.State)
 				break
 			}
 		}
-		if found.Until.IsZero() {
+		if found.Until.IsZero() && st.Temporary(app) {
+			found.Advice = "it belongs to a review app, and starts empty unless its node returns"
+		} else if found.Until.IsZero() {
 			found.Advice = databases.AdviceWithoutBackup(app, v)
 		}
 		if v.Written || !found.Until.IsZero() {

@@ -16,8 +16,10 @@ import (
 	"paas/store/command"
 )
 
-// keepVolumes reattaches the volumes that nodes have found, and rolls back abandoned copies, until ctx ends.
+// keepVolumes reattaches the volumes that nodes have found, rolls back abandoned copies, and replaces the lost volumes of
+// review apps, until ctx ends.
 func (c *Backups) keepVolumes(ctx context.Context) error {
+	began := time.Now()
 	c.Repeat(ctx, time.Second, "", "failed to update volume records", func(ctx context.Context) (err error) {
 		st := c.Store.State()
 		if st.Settings().FeatureLevel < cluster.LevelRecovery {
@@ -31,7 +33,7 @@ func (c *Backups) keepVolumes(ctx context.Context) error {
 				err = errors.Join(err, rollBackCopy(ctx, c.Plane, v))
 			}
 		}
-		return err
+		return errors.Join(err, c.renewTemporary(ctx, c.Store.State(), began))
 	})
 	return nil
 }

@@ -191,6 +191,15 @@ type AcceptVolumeLoss struct {
 	ID  cluster.VolumeID
 	// Archive continues the volume's scheduled backups, so that empty backups do not displace backups with data.
 	Archive cluster.ArchiveID
+	// AnyNode lets the scheduler place the empty volume, which otherwise stays on the node of the lost one.
+	AnyNode bool `cbor:",omitempty"`
+}
+
+func (c AcceptVolumeLoss) fieldLevel() int {
+	if c.AnyNode {
+		return cluster.LevelOrigins
+	}
+	return 0
 }
 
 func (c AcceptVolumeLoss) apply(d *cluster.Draft) (Outcome, error) {
@@ -209,7 +218,7 @@ func (c AcceptVolumeLoss) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	v := cluster.Volume{ID: nextVolumeID(d), App: c.App, Owner: app.ID, Name: lost.Name, CreatedAt: c.At, CreatedBy: c.Actor}
 	v.SetAttachments(lost.Attachments()...)
-	if gone == nil {
+	if gone == nil && !c.AnyNode {
 		v.Node = node.ID
 	}
 	dropHolders(d, lost)
