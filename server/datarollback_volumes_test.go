@@ -2,6 +2,8 @@ package server
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -246,5 +248,47 @@ func TestADataRollbackTakesBackAnImageThatAUserHasChanged(t *testing.T) {
 		disk := m.diskOf(v)
 		disk.with(func() { disk.unreadable = true })
 		m.applyWeb(`image: "web:9"`)
+	})
+}
+
+func TestADataRollbackRefusesABackupThatIsOlderThanItsPoint(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		m := newVolumeShop(t)
+		m.updateTo(2)
+		m.updateTo(4)
+		id := m.state().ArchiveOf("shop-web", "data").ID
+		start := m.stopServers()
+		for _, h := range m.servers {
+			files, err := filepath.Glob(filepath.Join(h.dir, "backups", string(id), "*_full_*"))
+			m.must(err, os.Remove(slices.Max(files)))
+		}
+		start()
+		passTime(time.Minute)
+		_, _, err := m.confirmData("shop-web", api.DataRollback{})
+		m.wantError(err, "no running server has the backup")
+	})
+}
+
+func TestThinningKeepsThePointsOfUpdatesMigrationsAndManualBackups(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		m := newVolumeShop(t)
+		backUp := func(action string) {
+			m.must(errorOf(m.client().BackUp(m.ctx(), "shop-store", "rows", api.BackUp{Action: action}, nil)))
+			passTime(time.Minute)
+		}
+		backUp(api.BackUpOn)
+		m.updateTo(2)
+		m.applyWeb(`image: "web:2", depends_on: {migrate: {condition: service_completed_successfully}}`,
+			`migrate: {image: "migrate:2", command: migrate, restart: "no", depends_on: [store]}`)
+		backUp(api.BackUpNow)
+		before := m.leader().fullBackups("shop-store")
+		start := m.stopServers()
+		passTime(50 * time.Hour)
+		start()
+		passTime(10 * time.Minute)
+		after := m.leader().fullBackups("shop-store")
+		if len(before) != 4 || !slices.EqualFunc(after[:len(after)-1], before, time.Time.Equal) {
+			t.Errorf("thinning of %v leaves %v; want all and a new one", before, after)
+		}
 	})
 }

@@ -169,7 +169,7 @@ func TestAMoveIsRolledBackAsAWholeFromEachPhase(t *testing.T) {
 	} {
 		for _, phase := range movePhases() {
 			if name == "source lost" && phase == cluster.CopyWriting {
-				continue // the stub has sent everything by then
+				continue // the stub has sent everything by then; see TestAMoveThatLosesItsSourceInTheFinalPassKeepsAllData
 			}
 			runInBubble(t, name+" while "+string(phase), func(t *testing.T) {
 				p := withTwoVolumes(t).start(phase)
@@ -335,4 +335,22 @@ func TestAMoveAndACloneShowTheRemainingTime(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAMoveThatLosesItsSourceInTheFinalPassKeepsAllData(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		p := withTwoVolumes(t).start(cluster.CopyStopping)
+		p.write(strings.Repeat("last", 80<<10))
+		p.h.agent.disk.with(func() { p.h.agent.disk.pace = time.Second })
+		p.proceed()
+		p.awaitPhase(cluster.CopyWriting)
+		passTime(3 * time.Second)
+		p.h.stopAgent()
+		if <-p.result == nil {
+			t.Fatal("the move has succeeded with a part of the data")
+		}
+		p.h.startAgent()
+		p.awaitEnd("the move of volumes data and more was rolled back")
+		p.wantRunning("blog", p.h)
+	})
 }
