@@ -327,6 +327,9 @@ func (s *State) RefOf(v *Volume) VolumeRef {
 	database := app != nil && app.Service != nil
 	ref := VolumeRef{v.App, Mount{Volume: v.ID, Name: v.Name, Path: v.Path, Fresh: !v.Written, Born: v.Born(),
 		Database: database, Shared: len(v.Shared) > 0}}
+	if v.Copy != nil && v.Copy.InPlaceOf != "" { // Docker cannot rename a volume, so it gets its final name
+		ref.Name = v.Copy.From
+	}
 	if len(v.Guests) > 0 {
 		ref.Owner = v.App
 	}

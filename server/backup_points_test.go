@@ -44,3 +44,15 @@ func TestThinningKeepsManualBackupsAndThePointsOfDeployments(t *testing.T) {
 		}
 	})
 }
+
+func TestARestoreInPlaceCreatesTheVolumeUnderItsFinalName(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, data, _ := withTwoNodes(t, "web: ok\n")
+		h.backUpFiles(data, "good")
+		h.must(errorOf(h.client.CopyVolume(t.Context(), "blog", "data", api.CopyVolume{Action: api.CopyRestore, InPlace: true}, nil)))
+		h.must(h.client.DestroyVolume(t.Context(), "blog", "data-old", "data-old"))
+		if held := h.agent.disk.heartbeat().Volumes.Held; len(held) != 1 || held[0].ID == data.ID || held[0].Name != "data" {
+			t.Errorf("the node has %+v", held)
+		}
+	})
+}
