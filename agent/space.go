@@ -31,7 +31,7 @@ type spaceWatch struct {
 func (w *spaceWatch) run(ctx context.Context) error {
 	root := ""
 	for ctx.Err() == nil {
-		w.judge(measure(w.dir, root))
+		w.judge(withVolumes(measure(w.dir, root), root))
 		if root == "" {
 			if root = w.root(ctx); root != "" {
 				w.engine.Store(&root)
@@ -74,6 +74,14 @@ func (w *spaceWatch) last() []cluster.Space {
 		return *all
 	}
 	return nil
+}
+
+// withVolumes sets VolumesFreeBytes for the engine at root.
+func withVolumes(all []cluster.Space, root string) []cluster.Space {
+	if both := measure(root, root+"/volumes"); len(both) == 2 && len(all) > 0 {
+		all[len(all)-1].VolumesFreeBytes = max(1, both[1].FreeBytes)
+	}
+	return all
 }
 
 // measure looks at the file systems that dirs lie on, each once. What cannot be

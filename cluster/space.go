@@ -51,6 +51,9 @@ type Space struct {
 	// TotalFiles is 0 where files are not counted (btrfs).
 	TotalFiles int64 `json:"total_files,omitempty"`
 	FreeFiles  int64 `json:"free_files,omitempty"`
+	// VolumesFreeBytes is like FreeBytes for the engine's volumes if those have a file system of their own, or else 0. It
+	// does not affect Level, because builds and images do not need it.
+	VolumesFreeBytes int64 `json:"-" cbor:"volumes_free_bytes,omitempty"`
 	// Level is the judgement of who has it: the host's agent, and the leader for everybody.
 	Level SpaceLevel `json:"level"`
 }
@@ -126,11 +129,14 @@ func MissingForRestore(spaces []Space, sizeBytes int64) int64 {
 	return MissingSpace(spaces, RestoreBytes(sizeBytes))
 }
 
-// MissingSpace returns the space that a node lacks for sizeBytes of files. It assumes the roomiest file system, because
-// a refusal must be certain, and a copy that fills the disk is discarded.
+// MissingSpace returns the space that a node lacks for sizeBytes of files in a volume. In doubt it assumes the roomiest
+// file system, because a refusal must be certain, and a copy that fills the disk is discarded.
 func MissingSpace(spaces []Space, sizeBytes int64) int64 {
 	if len(spaces) == 0 {
 		return 0
+	}
+	if i := slices.IndexFunc(spaces, func(s Space) bool { return s.VolumesFreeBytes > 0 }); i >= 0 {
+		return max(0, sizeBytes-spaces[i].VolumesFreeBytes)
 	}
 	roomiest := slices.MaxFunc(spaces, func(a, b Space) int { return cmp.Compare(a.FreeBytes, b.FreeBytes) })
 	return max(0, sizeBytes-roomiest.FreeBytes)

@@ -292,3 +292,17 @@ func TestThinningKeepsThePointsOfUpdatesMigrationsAndManualBackups(t *testing.T)
 		}
 	})
 }
+
+func TestServicesWithOneImageShareThePointFromBeforeItsMigration(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		m := newVolumeShop(t)
+		m.must(errorOf(m.client().BackUp(m.ctx(), "shop-web", "files", api.BackUp{Action: api.BackUpOn}, nil)))
+		older, newer := m.eachVolume(m.write), contents{}
+		for _, app := range []cluster.AppName{"shop-web", "shop-worker"} {
+			m.must(errorOf(m.client().DeployImage(m.ctx(), app, api.DeployImage{Image: "web:1.0.2"}, nil)), m.settle())
+			newer = m.eachVolume(m.write)
+		}
+		m.must(errorOf(m.swapData("shop-worker", api.DataRollback{}, 0)))
+		m.want(newer, older, "files")
+	})
+}

@@ -35,6 +35,7 @@ type Docker struct {
 	volume  chan struct{}         // likewise for volumes, which replicas may share
 	keeper  chan struct{}         // likewise for the keeper
 	images  imageCache
+	listed  atomic.Pointer[time.Time] // when ListVolumes last ran
 }
 
 // NewDocker is for the engine that the docker command talks to. It does not connect.

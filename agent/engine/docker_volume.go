@@ -109,12 +109,16 @@ func (d *Docker) ListVolumes(ctx context.Context) ([]cluster.HeldVolume, error) 
 	if err != nil {
 		return nil, err
 	}
-	out := []cluster.HeldVolume{}
+	out, now, clockStep := []cluster.HeldVolume{}, time.Now(), time.Duration(0)
+	if last := d.listed.Swap(&now); last != nil {
+		clockStep = now.Round(0).Sub(*last) - now.Sub(*last)
+	}
 	for _, v := range all {
 		held := heldVolume(v)
 		content, unsaved := d.content(ctx, v)
 		held.Content, err = content, errors.Join(err, unsaved)
-		held.Unseen = volumemark.Touch(v.Mountpoint, time.Now())
+		volumemark.Redate(v.Mountpoint, clockStep)
+		held.Unseen = volumemark.Touch(v.Mountpoint, now)
 		out = append(out, held)
 	}
 	return out, err

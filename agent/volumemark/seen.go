@@ -46,3 +46,14 @@ func Touch(dir string, now time.Time) (unseen cluster.UnseenPeriod) {
 	}
 	return unseen
 }
+
+// Redate moves the last Touch by the step that the host's clock has made since, which is no period without an agent.
+func Redate(dir string, step time.Duration) {
+	if step.Abs() < touchEvery || !filepath.IsAbs(dir) {
+		return
+	}
+	path := filepath.Join(filepath.Dir(dir), seenFile)
+	if info, err := os.Stat(path); err == nil {
+		_ = os.Chtimes(path, time.Time{}, info.ModTime().Add(step)) // Touch notices a failure
+	}
+}

@@ -20,3 +20,12 @@ func TestTouchRemembersTheLatestPeriodWithoutAnAgent(t *testing.T) {
 		}
 	}
 }
+
+func TestAStepOfTheClockIsNoPeriod(t *testing.T) {
+	dir, start := filepath.Join(t.TempDir(), "_data"), time.Unix(1e9, 0)
+	Touch(dir, start)
+	Redate(dir, time.Hour)
+	if got := Touch(dir, start.Add(time.Hour+time.Minute)); got != (cluster.UnseenPeriod{}) {
+		t.Errorf("the period is %v", got)
+	}
+}

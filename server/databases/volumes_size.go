@@ -20,7 +20,8 @@ const measureTime = 2 * time.Second
 func (a *Backups) checkSpace(ctx context.Context, st *cluster.State, node cluster.NodeID, all ...*cluster.Volume) error {
 	var total int64
 	for _, v := range all {
-		total += a.volumeBytes(ctx, v)
+		size, _ := a.listedBytes(ctx, v) // only a lower bound justifies a refusal
+		total += size
 	}
 	if missing := cluster.MissingSpace(a.spaces(node), total); missing > 0 {
 		return cluster.Conflict("volume_node", "nothing was copied").Because("node %s lacks %s of disk space for %s",
@@ -40,15 +41,15 @@ func (s *Manager) BackupBytes(ctx context.Context, p cluster.DataPoint) int64 {
 	return s.archives.backupBytes(ctx, p.Archive, p.Moment)
 }
 
-// volumeBytes lists the files of v, which may be nil. If that takes too long, the latest backup serves as an estimate.
-func (a *Backups) volumeBytes(ctx context.Context, v *cluster.Volume) int64 {
+// listedBytes adds up the files of v, which may be nil, or those that it could list within measureTime.
+func (a *Backups) listedBytes(ctx context.Context, v *cluster.Volume) (int64, error) {
 	if v == nil || !v.Written {
-		return 0
+		return 0, nil
 	}
 	st := a.Store.State()
 	limited, cancel := context.WithTimeout(ctx, measureTime)
 	defer cancel()
-	size, err := sumFiles(func(q mesh.FilesRequest) (list mesh.VolumeDirectory, err error) {
+	return sumFiles(func(q mesh.FilesRequest) (list mesh.VolumeDirectory, err error) {
 		var out bytes.Buffer
 		request := mesh.VolumeRequest{App: v.App, Volume: st.RefOf(v).Mount, Files: &q}
 		if err = a.sessions.Volume(limited, v.Node, request, &mesh.Bytes{In: bytes.NewReader(nil), Out: &out}); err == nil {
@@ -56,10 +57,15 @@ func (a *Backups) volumeBytes(ctx context.Context, v *cluster.Volume) int64 {
 		}
 		return list, err
 	})
+}
+
+// volumeBytes is like listedBytes, but after an error the latest backup serves as an estimate.
+func (a *Backups) volumeBytes(ctx context.Context, v *cluster.Volume) int64 {
+	size, err := a.listedBytes(ctx, v)
 	if err == nil {
 		return size
 	}
-	for x := range st.Archives() {
+	for x := range a.Store.State().Archives() {
 		if x.App == v.App && (x.Volume == v.Name && x.EndedAt.IsZero() || x.KeptIn == v.ID && !v.Attached()) {
 			size = max(size, a.backupBytes(ctx, x.ID, time.Time{}))
 		}

@@ -34,7 +34,8 @@ func (a *Backups) lostInRecovery(st *cluster.State, v *cluster.Volume, restoredA
 		!v.Written || !v.Attached() || v.Destroyed || v.Incomplete || v.CreatedAt.After(restoredAt) {
 		return false
 	}
-	if n, err := st.Node(v.Node); err == nil && !a.volumes.Missing(st, v) &&
+	returnedEmpty := a.volumes.Missing(st, v) && time.Since(restoredAt) < recoveryWait(st)+time.Hour
+	if n, err := st.Node(v.Node); err == nil && !returnedEmpty &&
 		(n.State != cluster.NodeDown || n.StateAt.Truncate(time.Millisecond).After(restoredAt)) {
 		return false // its node has returned, and any later outage is an ordinary one
 	}

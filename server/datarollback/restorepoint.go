@@ -93,7 +93,36 @@ func (m *Manager) MarkNewImage(ctx context.Context, r *control.Report, p *releas
 	}
 	ctx, began := control.AsPlatform(ctx), time.Now()
 	point := m.RestorePoint(ctx, app, m.backUp(ctx, r, app, imageBackupTime), began)
+	if point != nil && app.Project != nil {
+		for _, other := range st.MembersInOrder(app.Project.Name) {
+			if x := recentDeploymentOf(st, other, p.Command.Image, began); x != nil && other != app {
+				preferEarlier(point, x)
+			}
+		}
+	}
 	return point, context.Cause(ctx)
+}
+
+// recentDeploymentOf returns the deployment that has given an app an image within an hour, if it has a restore point. That
+// image may have migrated the data that the app shares with other services.
+func recentDeploymentOf(st *cluster.State, app *cluster.App, image cluster.Image, now time.Time) *cluster.Deployment {
+	for x := range st.Deployments(app.Name) {
+		r, err := st.Release(app.Name, x.Release)
+		if err == nil && r.Image.Digest == image.Digest && now.Sub(x.DataAt) < time.Hour && !x.SwapsData &&
+			(x.Release == app.Current || !x.State.Ended()) {
+			return x
+		}
+	}
+	return nil
+}
+
+// preferEarlier replaces the parts of point of which x has an earlier one.
+func preferEarlier(point *cluster.RestorePoint, x *cluster.Deployment) {
+	for _, p := range x.Data {
+		if i := slices.IndexFunc(point.Data, p.SameData); i >= 0 && !p.Moment.IsZero() && p.Moment.Before(point.Data[i].Moment) {
+			point.Data[i], point.At = p, cluster.Earlier(point.At, x.DataAt)
+		}
+	}
 }
 
 // bringsUnmarkedImage reports whether a plan deploys another prebuilt image, without the earlier point of a migration service.

@@ -1,0 +1,19 @@
+package agent
+
+import (
+	"os"
+	"testing"
+
+	"paas/cluster"
+)
+
+func TestRoomForAVolumeIsThatOfItsOwnDisk(t *testing.T) {
+	root := t.TempDir()
+	missing := func() int64 { return cluster.MissingSpace(withVolumes([]cluster.Space{{FreeBytes: 1}}, root), 100) }
+	if got := missing(); got != 99 {
+		t.Errorf("%d bytes are missing on a single disk", got)
+	}
+	if err := os.Symlink("/dev", root+"/volumes"); err != nil || missing() != 0 { // it is always another file system
+		t.Errorf("%d bytes are missing although volumes have their own disk: %v", missing(), err)
+	}
+}
