@@ -90,6 +90,8 @@ type Rehearsal struct {
 	At     time.Time     `json:"at"`
 	Took   time.Duration `json:"took_ns"`
 	Failed bool          `json:"failed,omitempty"`
+	// OnlyCopies is set if nothing but the check of the copies has failed, so that no trial restore is needed to clear that.
+	OnlyCopies bool `json:"-" cbor:"only_copies,omitempty"`
 	// Result describes the restored data or the failure, in one line.
 	Result string `json:"result"`
 }

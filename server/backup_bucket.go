@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -156,7 +157,7 @@ func (s BucketSource) read(ctx context.Context, change stateChange, take backupT
 	if found.Volumes, err = volumesIn(ctx, buckets, st); err != nil {
 		return nil, statebackup.Unreadable(err)
 	}
-	found.Warnings = append(found.Warnings, buckets.Warnings()...)
+	found.Warnings = slices.Concat(found.Warnings, buckets.Warnings(), gapWarnings(found.Volumes))
 	if st, err = change(st, head, found.Volumes); err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"path/filepath"
 	"strings"
@@ -219,5 +220,29 @@ func TestANewLeaderDoesNotReuseADamagedPack(t *testing.T) {
 		v.backUp("first")
 		v.wantBackup(time.Time{}, want)
 		v.must(errorOf(v.client.BackUp(t.Context(), "blog", "data", api.BackUp{Action: api.BackUpVerify}, nil)))
+	})
+}
+
+func TestARecoveryWaitsForAFormerBucketThatMayHaveTheLatestData(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		v := newOffsiteVolume(t)
+		want := v.backUp("first")
+		next := v.useBucketInMemory(&fakes3.Server{Refuses: ".pack"})
+		<-time.After(time.Minute)
+		v.stop()
+		v.s3.Closed.Store(true)
+		h := makeHost(t, v.images.real)
+		h.token = v.token
+		h.must(errorOf(RestoreBucket(t.Context(), h.dir, next)))
+		h.start()
+		<-time.After(3 * time.Minute)
+		if events, err := h.client.Events(t.Context(), "blog", 50); !strings.Contains(fmt.Sprint(events), "may be in the former bucket") {
+			t.Errorf("the events are %v, %v", events, err)
+		}
+		v.s3.Closed.Store(false)
+		<-time.After(10 * time.Minute)
+		if got, err := h.server.Store.State().Volume("blog", "data"); err != nil || h.agent.disk.read(got.ID) != want {
+			t.Errorf("the volume is %+v, %v", got, err)
+		}
 	})
 }

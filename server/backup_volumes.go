@@ -28,6 +28,8 @@ type RestoredVolume struct {
 	// source and pieces have the data until that time.
 	source *archive.Replicator
 	pieces archive.Pieces
+	// logUntil is the end of a later log that does not continue them, or zero.
+	logUntil time.Time
 }
 
 // volumesIn describes the volumes of a state, with the data that a recovery would give them.
@@ -49,6 +51,9 @@ func volumesIn(ctx context.Context, buckets *extract.Buckets, st *cluster.State)
 					found.Until = point.Moment
 				}
 				found.source, found.pieces = source, source.Pieces().For(found.Until)
+				if has := source.Summary(); has.Broken && point.Moment.IsZero() {
+					found.logUntil = has.Log.Time()
+				}
 				break
 			}
 		}
@@ -62,6 +67,17 @@ func volumesIn(ctx context.Context, buckets *extract.Buckets, st *cluster.State)
 		}
 	}
 	return all, nil
+}
+
+// gapWarnings names the databases whose log has a gap. That is no error, because the missing part may be on its way.
+func gapWarnings(volumes []RestoredVolume) (all []string) {
+	for _, v := range volumes {
+		if !v.logUntil.IsZero() {
+			all = append(all, fmt.Sprintf("the log of %s has a gap in the bucket, so its writes from %s to %s cannot be restored",
+				v.App, format.Second(v.Until), format.Second(v.logUntil)))
+		}
+	}
+	return all
 }
 
 func (v RestoredVolume) backupCommand() string {

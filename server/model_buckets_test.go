@@ -2,8 +2,10 @@ package server
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"testing"
 
 	"paas/cluster"
 	"paas/server/extract"
@@ -54,4 +56,26 @@ func (m *model) extractVolumes() error {
 		}
 	}
 	return nil
+}
+
+func TestAGapInTheBucketsLogIsReported(t *testing.T) {
+	inWorld(t, modelCluster{servers: 1, memoryBytes: roomyNode}, func(world *model) {
+		m := migrated{model: world}
+		m.must(errorOf(m.populate("site/web")), m.fillBucket())
+		v, err := m.mounted("site-db")
+		m.must(err)
+		for range 3 {
+			m.write(v)
+			passTime(bucketDelay)
+		}
+		logs := slices.DeleteFunc(slices.Sorted(maps.Keys(m.bucketObjects())), func(key string) bool {
+			return !strings.Contains(key, string(m.state().ArchiveOf(v.App, v.Name).ID)) || !strings.Contains(key, "_log_")
+		})
+		m.s3.Lock()
+		delete(m.s3.Objects, logs[len(logs)-2])
+		m.s3.Unlock()
+		if b, err := VerifyBucket(m.ctx(), m.bucket); err != nil || !strings.Contains(strings.Join(b.Warnings, ""), "site-db has a gap") {
+			t.Errorf("verified %+v: %v", b, err)
+		}
+	})
 }

@@ -181,17 +181,18 @@ func (m *model) recoverFromBucket(cluster.AppName, int) error {
 		delete(m.facts, string(was.ID)+" data")
 	}
 	m.frozen = true
-	return m.acceptTemporaryLosses()
+	return m.awaitTemporaryVolumes()
 }
 
-// acceptTemporaryLosses follows the recovery's advice for the volumes of review apps, which have no backups.
-func (m *model) acceptTemporaryLosses() error {
-	st := m.state()
-	for v := range st.Volumes() {
-		if app := st.LookupApp(v.App); app != nil && st.Temporary(app) && v.Attached() && m.isLost(v) {
-			if _, err := m.client().AcceptVolumeLoss(m.ctx(), v.App, v.Name, api.AcceptVolumeLoss{Confirm: v.Name}); err != nil {
-				return fmt.Errorf("accept the loss of volume %s of %s: %v", v.Name, v.App, err)
-			}
+// awaitTemporaryVolumes waits until review apps, which have no backups, have empty volumes instead of their lost ones.
+func (m *model) awaitTemporaryVolumes() error {
+	lost := func(v *cluster.Volume) bool {
+		app := m.state().LookupApp(v.App)
+		return app != nil && m.state().Temporary(app) && v.Attached() && m.isLost(v)
+	}
+	for began := time.Now(); slices.ContainsFunc(slices.Collect(m.state().Volumes()), lost); passTime(time.Second) {
+		if time.Since(began) > 3*time.Minute {
+			return errors.New("a review app still waits for its lost volume")
 		}
 	}
 	return nil

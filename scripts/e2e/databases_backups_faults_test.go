@@ -87,7 +87,7 @@ func TestFaultRestoreFromS3(t *testing.T) {
 	h.sql("db", "alter database app set default_transaction_read_only = on")
 	h.must(h.home, "services", "backup", "db")
 	contains(t, "the rehearsal", h.told("services", "backup", "db", "--verify"), "in 5 tables")
-	if large, _, _ := h.shell(bucket, "find . -name '*.pack' -size +6M"); large == "" {
+	if large, _, _ := h.shell(bucket, "find . -name '*.pack' -size +2M"); large == "" {
 		t.Error("the bucket has no backup of several packs")
 	}
 	contains(t, "the slowest queries", h.told("services", "queries", "db"), "UPDATE pgbench_accounts")

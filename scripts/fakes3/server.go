@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -19,6 +20,8 @@ type Server struct {
 	sync.Mutex
 	Objects map[string][]byte
 	Refuses string // writes of keys that contain it fail
+	// Closed makes all requests fail.
+	Closed atomic.Bool
 
 	parts map[string]map[int][]byte // of unfinished uploads, by key and number
 }
@@ -28,6 +31,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.Unlock()
 	key := strings.TrimPrefix(r.URL.Path, "/backups/")
 	switch data, found := s.Objects[key]; {
+	case s.Closed.Load():
+		w.WriteHeader(http.StatusForbidden)
 	case key == "":
 		s.list(w, r.URL.Query().Get("prefix"))
 	case r.Method == http.MethodPut && s.Refuses != "" && strings.Contains(key, s.Refuses):

@@ -56,7 +56,7 @@ func (s *Replicator) intactPacks() func(name string) bool {
 		p, _ := parseName(name) // no place has a pack with another name
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		return s.intact(p, keeping)
+		return s.intact(p, keeping) && !s.mayBeDamaged(p)
 	}
 }
 

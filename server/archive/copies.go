@@ -184,6 +184,9 @@ func (s *Replicator) Needs(ctx context.Context, name string) (needed, known bool
 	}
 	s.at(at, func() {
 		needed, known = s.index.contains(only) || s.packs.contains(only), !at.listedAt.IsZero() && !running
+		for p := range at.damaged { // parts of it may be intact, or all of it may return from archival storage
+			needed = needed || used[p] && !s.intact(p, keeping)
+		}
 	})
 	return needed, known
 }

@@ -26,8 +26,17 @@ func (s *Replicator) Damaged(p Piece) bool {
 	return !complete && !s.listedSince().IsZero()
 }
 
-// maxDamagedPacks limits DamagedPacks. With more, the sample of any Verify has one of the others, and so finds all.
+// maxDamagedPacks limits DamagedPacks to the newest ones.
 const maxDamagedPacks = 500
+
+// mayBeDamaged reports whether Config.DamagedPacks may have omitted a pack.
+func (s *Replicator) mayBeDamaged(pack Piece) bool {
+	if len(s.config.DamagedPacks) < maxDamagedPacks {
+		return false
+	}
+	oldest, _ := parsePackName(s.config.DamagedPacks[0])
+	return pack.Until <= oldest.Until
+}
 
 // DamagedPacks returns the value of Config.DamagedPacks for the next leader, the newest last.
 func (s *Replicator) DamagedPacks() (names []string) {
@@ -45,9 +54,23 @@ func (s *Replicator) DamagedPacks() (names []string) {
 	return names[max(0, len(names)-maxDamagedPacks):]
 }
 
-// readSuspects learns which copies of the suspects are damaged. Their faults were reported before. It keeps the suspects if a
-// place cannot be read.
-func (s *Replicator) readSuspects(ctx context.Context) {
+// reconsiderDamage turns the packs without an intact copy into suspects, because a user may have put them back.
+func (s *Replicator) reconsiderDamage() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, k := range s.states {
+		for p := range k.damaged {
+			if p.Kind == Pack && !s.intact(p, allPlaces) {
+				s.suspects[p], k.stale = true, true
+				delete(k.damaged, p)
+			}
+		}
+	}
+}
+
+// ReadSuspects learns which copies of Config.DamagedPacks are damaged. Their faults were reported before. A pack
+// counts as damaged until all places have been read.
+func (s *Replicator) ReadSuspects(ctx context.Context) {
 	s.mu.Lock()
 	suspects := slices.SortedFunc(maps.Keys(s.suspects), comparePieces)
 	s.mu.Unlock()

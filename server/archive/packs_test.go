@@ -3,6 +3,7 @@ package archive
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"net/http"
@@ -228,5 +229,35 @@ func TestASuspectPackIsClearedOnlyByReadingIt(t *testing.T) {
 	w.bucket.failAfter = -1
 	if w.must(s.Verify(t.Context(), Pieces{p})); s.Damaged(p) || len(s.DamagedPacks()) != 0 {
 		t.Error("an intact pack counts as damaged")
+	}
+}
+
+func TestAnUnreadablePackKeepsItsBucketAndCanReturn(t *testing.T) {
+	w := newWorld(t, t.TempDir(), 0)
+	p, usual := w.backUp(noise(8, 1000)), w.config.Others
+	w.config.Others = func() map[string]Location { return map[string]Location{"bucket": Former{faultyPacks{w.bucket}}} }
+	failure := replicate(t.Context(), w.Replicator)
+	if needed, _ := w.Needs(t.Context(), "bucket"); !needed || !w.Damaged(p) {
+		t.Errorf("the bucket is released after %v", failure)
+	}
+	w.config.Others = usual
+	w.must(w.VerifyAll(t.Context(), Pieces{p}))
+}
+
+func TestNoOldPackIsReusedAfterTooManyWereDamaged(t *testing.T) {
+	w, data := newWorld(t, t.TempDir(), 0), noise(9, 1000)
+	w.backUp(data)
+	for i := range maxDamagedPacks {
+		w.config.DamagedPacks = append(w.config.DamagedPacks, fmt.Sprintf("%d_%016x.pack", time.Now().UnixMilli(), i))
+	}
+	if w.backUp(data); len(w.packs.all()) != 2 {
+		t.Errorf("the packs are %v", w.packs.all())
+	}
+}
+
+func TestAPeerServesABadSectorAsDamage(t *testing.T) {
+	w := httptest.NewRecorder()
+	if err := servePack(w, "/proc/self/mem"); err != nil || w.Body.Len() > 0 { // its first page gives EIO
+		t.Errorf("served %d bytes: %v", w.Body.Len(), err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"strconv"
+	"syscall"
 	"time"
 
 	"paas/cluster"
@@ -36,12 +37,24 @@ func (f Folder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		err = f.Remove(r.Context(), id, p)
 	case r.URL.Query().Has("offset"):
 		err = servePart(w, r, f.path(id, p))
+	case p.Kind == Pack:
+		err = servePack(w, f.path(id, p))
 	default:
 		http.ServeFile(w, r, f.path(id, p))
 	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 	}
+}
+
+// servePack ends a pack at a bad sector, so that the reader sees a damaged file instead of a broken connection.
+func servePack(w http.ResponseWriter, name string) error {
+	content, err := os.ReadFile(name)
+	if err != nil && !errors.Is(err, syscall.EIO) {
+		return err
+	}
+	_, _ = w.Write(content) // the reader notices a failure
+	return nil
 }
 
 // servePart sends as much of the requested part as a file has.

@@ -41,7 +41,7 @@ type Replicator struct {
 	states       map[string]*placeState // by the place's name; guarded by mu, as is the rest
 	index, packs index                  // packs are apart, because they restore no moment
 	outlines     map[Piece]*outline     // of the manifests that were read or written
-	suspects     map[Piece]bool         // Config.DamagedPacks, until Verify has read them
+	suspects     map[Piece]bool         // Config.DamagedPacks, until ReadSuspects
 	round        uint64                 // selects the sample of the next Verify
 }
 

@@ -24,13 +24,14 @@ func (s *Replicator) Verify(ctx context.Context, pieces Pieces) error {
 	return s.verify(ctx, pieces, sampleRounds)
 }
 
-// VerifyAll is like Verify, but it reads all off-site packs.
+// VerifyAll is like Verify, but it reads all off-site packs, including those that were damaged.
 func (s *Replicator) VerifyAll(ctx context.Context, pieces Pieces) error {
+	s.reconsiderDamage()
 	return s.verify(ctx, pieces, 1)
 }
 
 func (s *Replicator) verify(ctx context.Context, pieces Pieces, rounds uint64) error {
-	s.readSuspects(ctx)
+	s.ReadSuspects(ctx)
 	faults := s.everywhere(func(at place) error { return s.verifyAt(ctx, at, pieces) })
 	used, unread := s.usedPacks(ctx)
 	sample, rest := s.nextSample(slices.SortedFunc(maps.Keys(used), comparePieces), rounds)

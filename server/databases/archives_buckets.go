@@ -2,6 +2,7 @@ package databases
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"paas/cluster"
@@ -106,6 +107,19 @@ func (a *Backups) needsBucket(ctx context.Context, former cluster.FormerBucket) 
 		}
 	}
 	return false
+}
+
+// checkFormerBuckets fails if the latest data may be in a former bucket that cannot be listed. Backups are copied from the newest,
+// so an unbroken one in the other places is the latest.
+func (k *archiveKeeper) checkFormerBuckets() error {
+	has := k.replicator.Summary()
+	for _, c := range k.replicator.Copies() {
+		if c.Former && c.Failure != nil && (len(has.Spans) == 0 || has.Broken) {
+			return fmt.Errorf("its latest backup may be in the former bucket %s, which cannot be read (%w); to choose an older "+
+				"one instead, see: paas volumes backups -a %s", c.Place, c.Failure, k.record().App)
+		}
+	}
+	return nil
 }
 
 // formerBucketWarnings tells users which buckets they must not delete yet.

@@ -266,6 +266,7 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 
 // sweep deletes unused packs. It keeps them longer while a server is absent, which may have the only copy of a manifest.
 func (k *archiveKeeper) sweep(ctx context.Context) error {
+	k.replicator.ReadSuspects(ctx)
 	var patience time.Duration
 	for n := range k.Store.State().Servers() {
 		if n.ID != k.Self && n.State != cluster.NodeUp {

@@ -188,6 +188,9 @@ func (a *Backups) newestBackup(ctx context.Context, v *cluster.Volume) (*restora
 		if r := k.substitute.Load(); r != nil {
 			return r, nil
 		}
+		if err := k.checkFormerBuckets(); err != nil {
+			return nil, err
+		}
 		if spans := k.replicator.Summary().Spans; len(spans) > 0 { // the bucket may lack the last seconds
 			return k.choose(cluster.Earlier(point.Moment, spans[len(spans)-1].To))
 		}

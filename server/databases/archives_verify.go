@@ -63,12 +63,15 @@ func (k *archiveKeeper) testRestore(ctx context.Context, report *control.Report)
 	}
 	var proven time.Time
 	damaged := verify(limited, r.pieces)
-	if result, err = r.reporting(report).check(limited); errors.Is(err, errNoTrial) {
-		err = cmp.Or(damaged, needsTrial(k.record(), report != nil))
+	result, err = r.reporting(report).check(limited)
+	tried := !errors.Is(err, errNoTrial)
+	if !tried {
+		err = needsTrial(k.record(), report != nil)
 	}
-	if err == nil { // with any intact copy
+	if err == nil && (tried || damaged == nil) { // a trial succeeds with any intact copy
 		proven = r.pieces[0].Time()
 	}
+	onlyCopies := err == nil && damaged != nil && r.pieces[0].Chunked
 	err = cmp.Or(damaged, err)
 	if ctx.Err() != nil { // not a fault of the backup
 		return "", ctx.Err()
@@ -79,7 +82,7 @@ func (k *archiveKeeper) testRestore(ctx context.Context, report *control.Report)
 	by := k.By(ctx)
 	_, unrecorded := k.Store.Propose(ctx, command.NoteRehearsal{By: by, ID: k.id, Backup: proven,
 		DamagedPacks: strings.Join(k.replicator.DamagedPacks(), " "),
-		Rehearsal: cluster.Rehearsal{At: by.At, Took: time.Since(began), Failed: err != nil,
+		Rehearsal: cluster.Rehearsal{At: by.At, Took: time.Since(began), Failed: err != nil, OnlyCopies: onlyCopies,
 			Result: cmp.Or(control.FailureText(err), result)}})
 	return result, cmp.Or(err, unrecorded)
 }
@@ -90,7 +93,7 @@ var errNoTrial = errors.New("the backup was not restored")
 // needsTrial returns an error if checksums are too little proof: the last test of a database has failed, perhaps in its trial
 // restore, and no user has asked for this one.
 func needsTrial(x *cluster.Archive, requested bool) error {
-	if requested || x.Service == nil || x.Rehearsal == nil || !x.Rehearsal.Failed {
+	if requested || x.Service == nil || x.Rehearsal == nil || !x.Rehearsal.Failed || x.Rehearsal.OnlyCopies {
 		return nil
 	}
 	return fmt.Errorf("an earlier test failed, and the node has no room for a trial restore; to rely on the checksums: "+

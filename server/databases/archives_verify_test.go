@@ -32,4 +32,7 @@ func TestOnlyAUserLetsChecksumsClearAFailedTrial(t *testing.T) {
 	if needsTrial(failed, false) == nil || needsTrial(failed, true) != nil || needsTrial(&cluster.Archive{Service: failed.Service}, false) != nil {
 		t.Error("checksums must suffice, except for a scheduled test after a failed one")
 	}
+	if failed.Rehearsal.OnlyCopies = true; needsTrial(failed, false) != nil {
+		t.Error("a bucket that did not respond calls for a trial restore")
+	}
 }
