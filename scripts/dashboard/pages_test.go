@@ -82,3 +82,12 @@ func TestABuildNodeShowsItsLabel(t *testing.T) {
 		}
 	}
 }
+
+func TestARollbackOffersTheDataOfARestorePoint(t *testing.T) {
+	m := newFakeCluster(1, 1, 1)
+	a := &m.Data.Apps[0]
+	a.Info.Links, a.Deployments[0].DataAt = nil, a.Deployments[0].CreatedAt
+	if _, page := senderTo(t, m)("GET", "/apps/shop/releases/v1/back", "", nil); !strings.Contains(page, "Roll back with data…") {
+		t.Error(page)
+	}
+}

@@ -42,12 +42,12 @@ func askRollback(ctx context.Context, v *web.Visit) (*web.View, error) {
 	keep := keepsConfig(v)
 	var preview *api.Preview
 	var all []cluster.Release
-	g, ctx := errgroup.WithContext(ctx)
+	g, both := errgroup.WithContext(ctx)
 	g.Go(func() (err error) {
-		preview, err = v.API.Preview(ctx, a.Name, api.PreviewRequest{Rollback: &api.Rollback{To: to, KeepConfig: keep}})
+		preview, err = v.API.Preview(both, a.Name, api.PreviewRequest{Rollback: &api.Rollback{To: to, KeepConfig: keep}})
 		return err
 	})
-	g.Go(func() (err error) { all, err = v.API.Releases(ctx, a.Name, releasesAll); return err })
+	g.Go(func() (err error) { all, err = v.API.Releases(both, a.Name, releasesAll); return err })
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
