@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
@@ -18,6 +20,7 @@ import (
 	"paas/server/control"
 	"paas/server/fleet"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // Backups makes, copies, tests and expires backups while this server leads.
@@ -82,11 +85,16 @@ func (a *Backups) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKee
 	k := a.keepers[id]
 	if k == nil || k.term != term { // a request may have left it, and another leader may have added pieces since
 		k = &archiveKeeper{scripts: a.scripts, id: id, term: term, replicator: replicator, failures: map[archive.Kind]error{},
-			gap: make(chan struct{}, 1), turns: a.turns, spaces: a.spaces}
+			gap: make(chan struct{}, 1), turns: a.turns, spaces: a.spaces, listed: make(chan struct{}), saving: semaphore.NewWeighted(1)}
 		a.keepers[id] = k
 	}
 	a.mu.Unlock()
-	k.listed.Do(func() { _ = k.replicator.Refresh(ctx) }) // the replicator keeps the failures, and lists again
+	if k.replicator == replicator {
+		_ = replicator.Refresh(ctx) // it keeps the failures, and lists again
+		close(k.listed)
+	} else if !wait.For(ctx, k.listed) {
+		return nil, ctx.Err()
+	}
 	return k, nil
 }
 

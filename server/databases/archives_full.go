@@ -35,9 +35,11 @@ func (k *archiveKeeper) saveFull(ctx context.Context, wanted func() bool) error 
 // saveScheduled makes a full backup if one is due. It waits for its turn, unless a database cannot be restored without it.
 func (k *archiveKeeper) saveScheduled(ctx context.Context) error {
 	due := func() bool { return k.active() && k.fullDue() || k.awaitsFirstBackup() }
-	k.saving.Lock()
+	if err := k.saving.Acquire(ctx, 1); err != nil {
+		return err
+	}
 	wanted := due()
-	k.saving.Unlock()
+	k.saving.Release(1)
 	if !wanted {
 		return nil
 	}
@@ -72,8 +74,10 @@ func (k *archiveKeeper) backUpNow(ctx context.Context, r *control.Report) (resul
 }
 
 func (k *archiveKeeper) save(ctx context.Context, q fullRequest) error {
-	k.saving.Lock()
-	defer k.saving.Unlock()
+	if err := k.saving.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer k.saving.Release(1)
 	if !q.wanted() {
 		return nil
 	}

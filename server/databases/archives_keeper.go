@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"paas/cluster"
 	"paas/cluster/metric"
 	"paas/cluster/setting"
@@ -50,7 +52,7 @@ type archiveKeeper struct {
 	scripts
 	id         cluster.ArchiveID
 	replicator *archive.Replicator
-	listed     sync.Once
+	listed     chan struct{}   // closed after the first listing
 	term       <-chan struct{} // identifies the leader's term in which the pieces were listed
 	reading    atomic.Pointer[metric.SampleSet]
 	gap        chan struct{} // capacity 1: the log has a new gap
@@ -63,9 +65,10 @@ type archiveKeeper struct {
 	substitute    atomic.Pointer[restoration]
 	expiringSince time.Time // see expiryNotice; guarded by inUse
 
-	saving, logging sync.Mutex   // held while a full backup or a log piece is made
-	savedAt         time.Time    // of this keeper's last full backup; guarded by saving
-	inUse           sync.RWMutex // read-locked by restores, so that their pieces do not expire
+	saving  *semaphore.Weighted // held while a full backup is made
+	logging sync.Mutex          // held while a log piece is made
+	savedAt time.Time           // of this keeper's last full backup; guarded by saving
+	inUse   sync.RWMutex        // read-locked by restores, so that their pieces do not expire
 
 	mu       sync.Mutex
 	failures map[archive.Kind]error // of the last attempts; guarded by mu
@@ -175,8 +178,10 @@ func (k *archiveKeeper) featureLevel() int { return k.Store.State().Settings().F
 // restartIfMisdated begins a new archive after a clock that was ahead has been corrected. Pieces are ordered by their
 // times, so this one could only date further backups in the future, where a restore to a time does not find them.
 func (k *archiveKeeper) restartIfMisdated(ctx context.Context) {
-	k.saving.Lock()
-	defer k.saving.Unlock()
+	if k.saving.Acquire(ctx, 1) != nil {
+		return
+	}
+	defer k.saving.Release(1)
 	_, logs := k.schedule()
 	all, x := k.replicator.Pieces(), k.record()
 	if len(all) == 0 || time.Until(all.End()) <= maxArchiveLead || logs && !k.databaseBehind.Load() || !k.active() ||

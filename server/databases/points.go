@@ -15,7 +15,6 @@ import (
 	"paas/scheduler"
 	"paas/server/archive"
 	"paas/server/control"
-	"paas/wait"
 )
 
 // Mark returns the newest point to which a database can be restored. It first saves the log, if the database has one, so
@@ -62,12 +61,6 @@ func (s *Manager) SaveRestorePoint(ctx context.Context, r *control.Report, id cl
 	if err != nil {
 		return err
 	}
-	for !k.saving.TryLock() { // save would wait for a running backup even after ctx has ended
-		if wait.Sleep(ctx, 100*time.Millisecond) != nil {
-			return errors.New("another backup is still running")
-		}
-	}
-	k.saving.Unlock()
 	return k.save(ctx, fullRequest{wanted: func() bool { return true }, mark: archive.RestorePoint, report: r})
 }
 
