@@ -72,6 +72,9 @@ type BackupSpan struct {
 // First returns the first whole second that selects s in a restore.
 func (s BackupSpan) First() time.Time { return s.From.Add(time.Second - 1).Truncate(time.Second) }
 
+// BackupSecond returns the first whole second that selects a backup from a time. Messages show that one.
+func BackupSecond(at time.Time) time.Time { return BackupSpan{From: at}.First() }
+
 // BackupCopy describes the copy of an archive on a server or in the bucket.
 type BackupCopy struct {
 	Place   string `json:"place"`

@@ -101,6 +101,7 @@ func (p *DataPlan) Lines() (lines []DataLine) {
 			VolumeRollback{string(db.Name), db.Stays, db.Moment, db.Behind, db.Kept, db.Others})
 	}
 	for _, v := range p.Volumes {
+		v.Moment = BackupSecond(v.Moment)
 		describe("volume ", "%s mounts %s: it keeps its code, and restarts with that data", v)
 	}
 	return lines

@@ -219,6 +219,9 @@ func TestANewLeaderDoesNotReuseADamagedPack(t *testing.T) {
 		}
 		v.backUp("first")
 		v.wantBackup(time.Time{}, want)
+		if passTime(time.Minute); v.server.Store.State().ArchiveOf("blog", "data").Rehearsal.Failed {
+			t.Error("the failed restore test is not repeated after the repair")
+		}
 		v.must(errorOf(v.client.BackUp(t.Context(), "blog", "data", api.BackUp{Action: api.BackUpVerify}, nil)))
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"paas/api"
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/server/archive"
@@ -80,6 +81,14 @@ func gapWarnings(volumes []RestoredVolume) (all []string) {
 	return all
 }
 
+// Second returns the whole second near Until that selects the volume's newest data.
+func (v RestoredVolume) Second() time.Time {
+	if len(v.pieces) > 1 {
+		return v.Until.Truncate(time.Second) // its log covers no later one
+	}
+	return api.BackupSecond(v.Until)
+}
+
 func (v RestoredVolume) backupCommand() string {
 	return fmt.Sprintf("paas volumes backup %s -a %s", v.Name, v.App)
 }
@@ -101,7 +110,8 @@ func verifyVolumes(ctx context.Context, volumes []RestoredVolume, check func(Res
 		}
 		if err := check(v, ctx); errors.Is(err, archive.ErrNoIntactCopy) || errors.Is(err, chunk.ErrUndecodable) {
 			faults = append(faults, fmt.Sprintf("volume %s of %s: %v", v.Name, v.App, err))
-			commands = append(commands, fmt.Sprintf("let the cluster find and repair it: %s --verify", v.backupCommand()))
+			commands = append(commands, "let the cluster find the damage: "+v.backupCommand()+" --verify",
+				"then store that part again: "+v.backupCommand())
 		} else if err != nil {
 			return err
 		}

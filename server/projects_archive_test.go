@@ -98,3 +98,16 @@ func TestAnUploadedImageIsDeployedOnlyIfItIsComplete(t *testing.T) {
 		}
 	})
 }
+
+func TestAnUploadedImageHasARestorePoint(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		v := newOffsiteVolume(t)
+		v.backUp("before")
+		archive := imagearchivetest.Tar(imagearchivetest.Legacy(imagearchivetest.Image{Arch: runtime.GOARCH}))
+		res, err := v.client.DeployArchive(t.Context(), "blog", api.DeployArchive{Archive: bytes.NewReader(archive)}, nil)
+		v.must(err)
+		if x, err := v.server.Store.State().Deployment(res.Deployment); err != nil || len(x.Data) != 1 {
+			t.Errorf("the deployment is %+v, %v", x, err)
+		}
+	})
+}

@@ -75,7 +75,7 @@ func printBucketContents(o *display.Output, b *server.BucketBackup) {
 		if v.Until.IsZero() {
 			o.Warnf("volume %s of %s has no backup: %s", v.Name, v.App, v.Advice)
 		} else {
-			o.Printf("  volume %s of %s: data until %s\n", v.Name, v.App, format.Second(v.Until))
+			o.Printf("  volume %s of %s: data until %s\n", v.Name, v.App, format.Second(v.Second()))
 		}
 	}
 	for _, text := range b.Warnings {

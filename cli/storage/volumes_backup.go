@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -117,7 +118,7 @@ func listBackups(ctx context.Context, in *command.Invocation) error {
 }
 
 // BackupTime formats the time of a backup so that --to with the result selects it.
-func BackupTime(at time.Time) string { return format.Zoned(api.BackupSpan{From: at}.First().Local()) }
+func BackupTime(at time.Time) string { return format.Zoned(api.BackupSecond(at).Local()) }
 
 // archiveFields describes the backups of one volume or service.
 func archiveFields(o *display.Output, a api.ArchiveInfo) [][2]string {
@@ -154,7 +155,10 @@ func archiveFields(o *display.Output, a api.ArchiveInfo) [][2]string {
 		fields = append(fields, [2]string{"Restorable", text})
 	}
 	for _, at := range a.Damaged {
-		fields = append(fields, [2]string{"Damaged", "the backup from " + BackupTime(at) + " may not be restorable"})
+		fields = append(fields, [2]string{"Damaged", "the backup from " + BackupTime(at) + " needs a newer one with the same data"})
+	}
+	if n := len(a.Full); n > 0 && a.EndedAt.IsZero() && slices.ContainsFunc(a.Damaged, a.Full[n-1].Equal) {
+		fields = append(fields, [2]string{"Repair", "make a new backup: paas volumes backup " + string(a.Volume) + " -a " + string(a.App)})
 	}
 	for _, c := range a.Copies {
 		text := format.Bytes(c.Bytes) + " on " + c.Place

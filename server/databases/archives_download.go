@@ -10,7 +10,6 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/cluster/format"
 	"paas/identity"
 	"paas/server/control"
 	"paas/services"
@@ -38,7 +37,7 @@ func (s volumeFiles) DownloadBackup(
 	if err != nil {
 		return err
 	}
-	text := fmt.Sprintf("download of the backup from %s of volume %s", format.Second(backup.moment), volume)
+	text := fmt.Sprintf("download of the backup from %s of volume %s", backup.when(), volume)
 	if err := s.record(ctx, "backup.downloaded", app, volume, text); err != nil {
 		return err
 	}

@@ -11,7 +11,6 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/cluster/format"
 	"paas/identity"
 	"paas/scheduler"
 	"paas/server/control"
@@ -229,7 +228,7 @@ func (a *Backups) refillVolume(ctx context.Context, lost *cluster.Volume, name c
 	a.Log.Info("volume restored from its backup", "app", string(app.Name), "volume", string(lost.Name))
 	a.Audit(ctx, "restore.refilled", app.Name, lost.Name,
 		"volume %s was restored as of %s; if its former node returns, that node's data appears as volume %s", lost.Name,
-		format.Second(backup.moment), name)
+		backup.when(), name)
 	return nil
 }
 
@@ -287,7 +286,7 @@ func (r *restoration) substituteAfter(ctx context.Context, failure error, node c
 	r.Log.Warn("the latest backup cannot be restored; using an earlier one", "app", string(x.App), "err", failure)
 	r.Audit(ctx, "restore.fallback", x.App, x.Volume,
 		"the backup of volume %s from %s cannot be restored; falling back to %s, the last time that can, without any later changes",
-		x.Volume, format.Second(r.moment), format.Second(last.moment))
+		x.Volume, r.when(), last.when())
 	return failure
 }
 

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/format"
@@ -177,6 +178,14 @@ func (k *archiveKeeper) choose(moment time.Time) (*restoration, error) {
 	return &restoration{archiveKeeper: k, pieces: pieces, moment: cluster.Earlier(moment, pieces.End())}, nil
 }
 
+// when formats the moment so that it selects this data again. The end of a log cannot be rounded up.
+func (r *restoration) when() string {
+	if len(r.pieces) > 1 {
+		return format.Second(r.moment)
+	}
+	return format.Second(api.BackupSecond(r.moment))
+}
+
 // write writes the content of the pieces.
 func (r *restoration) write(ctx context.Context, to io.Writer) error {
 	r.inUse.RLock()
@@ -226,7 +235,7 @@ func (r *restoration) load(ctx context.Context, node cluster.NodeID, a mesh.Assi
 
 // fill restores the volume of a new service with that service's image.
 func (r *restoration) fill(ctx context.Context, progress *control.Report, v *cluster.Volume, image cluster.Image) error {
-	progress.Step("Restoring %s as of %s", r.record().App, format.Second(r.moment))
+	progress.Step("Restoring %s as of %s", r.record().App, r.when())
 	mounts := []cluster.Mount{r.Store.State().RefOf(v).Mount}
 	_, err := r.reporting(progress).load(ctx, v.Node, mesh.Assignment{App: v.App, Image: image, Mounts: mounts})
 	if unrestorable(err) {

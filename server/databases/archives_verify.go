@@ -32,15 +32,17 @@ func restoreTestDue(x *cluster.Archive, retention time.Duration, now time.Time) 
 	return x.EndedAt.IsZero() && (now.Sub(last) >= wait || last.Sub(now) > cluster.MaxClockLead)
 }
 
-// foundDamage reports whether a restore or a copy has met a damaged pack since the last restore test.
-func (k *archiveKeeper) foundDamage() bool {
-	x := k.record()
-	return x.EndedAt.IsZero() &&
-		slices.ContainsFunc(k.replicator.DamagedPacks(), func(name string) bool { return !strings.Contains(x.DamagedPacks, name) })
+// testOutdated reports whether a read has met a damaged pack since the last restore test, or a backup has replaced the one
+// that failed it.
+func (k *archiveKeeper) testOutdated() bool {
+	x, saved := k.record(), k.replicator.Summary().Full.Time()
+	replaced := x.Rehearsal != nil && x.Rehearsal.Failed && saved.After(x.Rehearsal.At) && saved.Before(time.Now())
+	unrecorded := func(pack string) bool { return !strings.Contains(x.DamagedPacks, pack) }
+	return x.EndedAt.IsZero() && (replaced || slices.ContainsFunc(k.replicator.DamagedPacks(), unrecorded))
 }
 
 func (k *archiveKeeper) testRestoreIfDue(ctx context.Context) error {
-	if !restoreTestDue(k.record(), k.retention(), time.Now()) && !k.foundDamage() || len(k.replicator.Summary().Spans) == 0 {
+	if !restoreTestDue(k.record(), k.retention(), time.Now()) && !k.testOutdated() || len(k.replicator.Summary().Spans) == 0 {
 		return nil
 	}
 	defer k.turns.take(ctx)()

@@ -223,7 +223,7 @@ func copiedText(st *cluster.State, target *cluster.Volume, c cluster.VolumeCopy,
 	}
 	var when string
 	if backup != nil {
-		when = " as of " + format.Second(backup.moment)
+		when = " as of " + backup.when()
 	}
 	if c.InPlaceOf == "" {
 		return fmt.Sprintf("volume %s contains a copy of %s%s", target.Name, c.From, when)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"paas/builder"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/datarefs"
@@ -128,7 +129,8 @@ func preferEarlier(point *cluster.RestorePoint, x *cluster.Deployment) {
 // bringsUnmarkedImage reports whether a plan deploys another prebuilt image, without the earlier point of a migration service.
 func bringsUnmarkedImage(st *cluster.State, app *cluster.App, p *releaseplan.Plan) bool {
 	current, err := st.Release(app.Name, app.Current)
-	if err != nil || p.Command.Prebuilt == "" || p.Command.Image.Digest == current.Image.Digest || st.RunsOnce(app) {
+	uploaded := p.Command.Origin != nil && p.Command.Origin.Method == builder.MethodArchive
+	if err != nil || p.Command.Prebuilt == "" && !uploaded || p.Command.Image.Digest == current.Image.Digest || st.RunsOnce(app) {
 		return false
 	}
 	after, err := releaseplan.Simulate(st, append(slices.Clone(p.Before), *p.Command)...)

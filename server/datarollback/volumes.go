@@ -119,7 +119,7 @@ func (p *plan) addVolume(ctx context.Context, v *cluster.Volume, point cluster.D
 	entry.Kept, entry.Behind = p.st.KeptName(owner, v.Name), max(0, p.begin.At.Sub(entry.Moment))
 	entry.Others = slices.DeleteFunc(usersOf(v), func(other cluster.AppName) bool { return other == p.app.Name || !p.visible(other) })
 	// Released clients print warnings, but not DataPlan.Volumes.
-	p.warn("all files in volume %s are replaced by those of %s", entry.Name, format.Second(entry.Moment))
+	p.warn("all files in volume %s are replaced by those of %s", entry.Name, format.Second(api.BackupSecond(entry.Moment)))
 	for _, other := range entry.Others {
 		if h := historyOf(p.st, other); h.hasNewCodeSince(entry.Moment) && !p.st.RunsOnce(p.st.LookupApp(other)) {
 			p.warn("%s has got new code since, which may migrate volume %s again", other, entry.Name)

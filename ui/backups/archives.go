@@ -54,7 +54,7 @@ func archiveOf(info api.ArchiveInfo, now time.Time) archive {
 		return a
 	}
 	for _, at := range slices.Backward(info.Full) {
-		a.Backups = append(a.Backups, fullBackup{api.BackupSpan{From: at}.First().In(now.Location()),
+		a.Backups = append(a.Backups, fullBackup{api.BackupSecond(at).In(now.Location()),
 			slices.ContainsFunc(info.Damaged, at.Equal)})
 	}
 	const least = 0.8 // keeps a single backup wide enough to click
