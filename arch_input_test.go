@@ -15,7 +15,7 @@ var inputGates = []struct {
 	calls, instead string
 	files          []string
 }{
-	{`^yaml\.(Unmarshal|NewDecoder|Load|NewLoader)`, "package yamlfile", []string{"project/yamlfile/parse.go"}},
+	{`^yaml\.(Unmarshal|NewDecoder|Load|NewLoader)`, "package yamlfile", []string{"builder/yamlfile/parse.go"}},
 	{`^composeloader\.(Load|Parse)`, "compose.Load, which first passes each file to yamlfile", []string{"project/compose/load.go"}},
 	{`^toml\.(Unmarshal|NewDecoder|Decode)`, "package tomlfile",
 		[]string{"builder/tomlfile/decode.go", "cli/command/contexts.go", "services/recipe.go"}}, // paas writes the latter's files

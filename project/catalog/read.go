@@ -12,11 +12,11 @@ import (
 
 	"paas/api"
 	"paas/builder/plain"
+	"paas/builder/yamlfile"
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/project/compose"
 	"paas/project/templates"
-	"paas/project/yamlfile"
 )
 
 // The limits of the texts that describe a template, in characters, and of their number.

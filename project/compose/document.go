@@ -11,8 +11,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"paas/builder/plain"
+	"paas/builder/yamlfile"
 	"paas/cluster"
-	"paas/project/yamlfile"
 )
 
 const (

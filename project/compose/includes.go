@@ -18,8 +18,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"paas/api"
+	"paas/builder/yamlfile"
 	"paas/cluster"
-	"paas/project/yamlfile"
 )
 
 // compose-go opens the files of include and extends itself, wherever they are and without limits. So the loader reads

@@ -10,8 +10,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"paas/api"
+	"paas/builder/yamlfile"
 	"paas/cluster"
-	"paas/project/yamlfile"
 )
 
 // compose-go cannot be interrupted, and needs quadratic or exponential time for some input. So all that multiplies is

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"paas/builder/yamlfile"
 	"paas/cluster"
-	"paas/project/yamlfile"
 )
 
 // numbered repeats a text n times, with # for the number and ~ for the one before it.

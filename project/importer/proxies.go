@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
+	"paas/builder/yamlfile"
 	"paas/cluster"
 	"paas/project/compose"
-	"paas/project/yamlfile"
 )
 
 // maxReportBytes limits the configuration of a proxy.
