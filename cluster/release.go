@@ -55,6 +55,9 @@ type CommitInfo struct {
 // Its secrets are sealed like the config of the release's app.
 type Origin struct {
 	Method string `json:"method,omitempty"`
+	// Detection is the version of the rules that chose how to build it, which the app's later builds keep. It is 0 for
+	// the first version; others need LevelOrigins.
+	Detection int `json:"detection,omitempty"`
 	// Processes are those of the source, without manual settings. Declared are the settings that it states.
 	Processes map[ProcessType]Process        `json:"processes,omitempty"`
 	Declared  map[ProcessType]ManualSettings `json:"declared,omitempty"`
