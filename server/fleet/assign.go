@@ -14,6 +14,7 @@ import (
 	"paas/cluster/routeset"
 	"paas/server/control"
 	"paas/services"
+	"paas/services/dbenv"
 	"paas/services/jdbc"
 )
 
@@ -252,6 +253,7 @@ func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot 
 			return nil, err
 		}
 		maps.Copy(config, jdbc.Variables(config))
+		maps.Copy(config, dbenv.Variables(config))
 		if a.isCurrent(rel) {
 			a.envs[rel] = config
 		}

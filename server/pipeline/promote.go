@@ -72,6 +72,9 @@ func (s *service) promoted(
 	if a, err = s.newArtifact(r, app, p.made, p.embedded); err != nil {
 		return nil, o, err
 	}
+	if err := s.copyDatabaseVariables(r, app, a, st.KeyOf(in.From), rel.Config); err != nil {
+		return nil, o, err
+	}
 	a.Commit, a.CommitInfo, a.Prebuilt, a.PromotedFrom = rel.Commit, rel.CommitInfo, rel.Prebuilt, rel.App
 	return a, releaseplan.Overrides{By: s.By(ctx), Description: "Promote " + p.title, Canary: in.Canary}, nil
 }

@@ -101,6 +101,9 @@ func (p Pipeline) BuildArtifact(ctx context.Context, s *deploy.Session, src Sour
 		}
 	}
 	a, err := p.newArtifact(s.Report, app, made, embedded)
+	if err == nil {
+		err = p.detectDatabaseVariables(s.Report, app, a, req.Dir, src.folder(app))
+	}
 	if err != nil {
 		return nil, err
 	}
