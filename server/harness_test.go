@@ -852,8 +852,11 @@ func (a *stubAgent) Copy(ctx context.Context, in mesh.CopyRequest, t mesh.Termin
 	return a.command(ctx, []string{"cat"}, nil, t)
 }
 
-// Connect implements mesh.NodeCalls, likewise.
+// Connect implements mesh.NodeCalls, likewise, unless the replica has STUB_RESPONSE.
 func (a *stubAgent) Connect(ctx context.Context, in mesh.ConnectRequest, t mesh.Terminal) (int, error) {
+	if how := a.env(in.App, in.Instance)["STUB_RESPONSE"]; how != "" {
+		return 0, a.respond(ctx, in.Allocation, how.Reveal(), t)
+	}
 	return a.command(ctx, []string{"cat"}, nil, t)
 }
 

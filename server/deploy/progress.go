@@ -317,6 +317,9 @@ func (w *watcher) outcome(ctx context.Context, st *cluster.State, x *cluster.Dep
 	default:
 		e.Hint = diagnosis.Hint(fixes) + "\nor " + e.Hint
 	}
+	if advice := diagnosis.Advice(st, x, log); advice != "" {
+		e.Hint = advice + "\nor " + e.Hint
+	}
 	return &loggedError{err: e, log: log}
 }
 

@@ -142,6 +142,7 @@ func (s *Session) Release(ctx context.Context, a *releaseplan.Artifact, o releas
 	for _, text := range plan.Advice {
 		s.Report.Warn(text)
 	}
+	s.checkFirstRequest(ctx)
 	return nil
 }
 

@@ -5,6 +5,7 @@ import Redis from 'ioredis'
 const cache = new Redis(process.env.REDIS_URL)
 
 const server = createServer(async (request, answer) => {
+  if (request.headers['user-agent'] === 'paas-first-request') return answer.end() // not a visitor
   try {
     answer.end(`Visit ${await cache.incr('visits')}.\n`)
   } catch (error) {

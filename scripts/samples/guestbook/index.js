@@ -7,6 +7,7 @@ db.on('error', error => console.log('an idle connection ended:', error.message))
 await db.query('create table if not exists visits (id serial primary key, path text not null)')
 
 const server = createServer(async (request, answer) => {
+  if (request.headers['user-agent'] === 'paas-first-request') return answer.end() // not a visitor
   try {
     await db.query('insert into visits (path) values ($1)', [request.url])
     const { rows } = await db.query('select count(*) from visits')

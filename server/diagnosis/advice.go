@@ -1,0 +1,95 @@
+package diagnosis
+
+import (
+	"fmt"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/services/dbenv"
+)
+
+var (
+	// Drivers spread a refusal, its address and its port over several lines.
+	refusedRE   = cluster.Pattern(`(?i)ECONNREFUSED|connection.* refused|can't (connect to|reach)|could not connect|on socket .* failed`)
+	localPortRE = cluster.Pattern(`(?:localhost|127\.0\.0\.1|::1)\W{1,4}(?:port\W{1,2})?(5432|3306|6379|27017)\b|\.s\.PGSQL\.(5432)`)
+	localSQLRE  = cluster.Pattern(`local (MySQL )?server through socket|MySQL server on '(localhost|127\.0\.0\.1)`)
+	laravelRE   = cluster.Pattern(`Illuminate\\+Database|\(Connection: \w+,`)
+	// newNodeRE matches the use of what Node has removed, and native modules that were built for another version.
+	newNodeRE = cluster.Pattern(`SlowBuffer\.prototype|node_modules/buffer-equal-constant-time/|ERR_OSSL_EVP_UNSUPPORTED|` +
+		`primordials is not defined|NODE_MODULE_VERSION \d|No such module: http_parser|Unexpected identifier 'assert'|` +
+		`(util\w*\.is[A-Z]\w+|\.create(Cipher|Decipher))\)? is not a function`)
+)
+
+// Advice returns a hint for a cause in the log of a failed deployment that no api.Fix covers, or "".
+func Advice(st *cluster.State, x *cluster.Deployment, log []string) string {
+	r, err := st.Release(x.App, x.Release)
+	if err != nil || len(OfDeployment(st, x, log)) == 0 {
+		return ""
+	}
+	return advise(r, strings.Join(log, "\n"), fmt.Sprintf("paas rollback %s --again -a %s --env ", r.Version, r.App))
+}
+
+// OfRequest returns a hint for a release that is live, but has failed a request. Each line ends with a command.
+func OfRequest(st *cluster.State, app *cluster.App, r *cluster.Release, log []string) string {
+	text, set := strings.Join(log, "\n"), fmt.Sprintf("paas config set -a %s ", app.Name)
+	if advice := advise(r, text, set); advice != "" {
+		return advice
+	}
+	if fix, ok := addDatabase(st, app, r, text); ok {
+		fix.Title = strings.TrimSuffix(fix.Title, " and retry")
+		return Hint([]api.Fix{fix})
+	}
+	if missing := missingVariables(text, r.Config); len(missing) > 0 {
+		return "set what is missing: " + set + strings.Join(missing, "=VALUE ") + "=VALUE"
+	}
+	return "fix it and deploy again; see the full log with: paas logs -a " + string(app.Name)
+}
+
+// advise returns "" if text shows no known cause. set is the start of a command that sets a variable.
+func advise(r *cluster.Release, text, set string) string {
+	deploy := ", and deploy again: paas deploy -a " + string(r.App)
+	if newNodeRE().MatchString(text) {
+		if r.Origin != nil && r.Origin.Method != "node" {
+			return "a package seems to need an older Node; update it, or use an older Node in the image" + deploy
+		}
+		return `a package seems to need an older Node; set engines.node in package.json to the version that you use, such as "20.x"` + deploy
+	}
+	variable, group := refusedDatabase(text)
+	if _, linked := r.Config[variable]; !linked { // addDatabase offers one
+		return ""
+	}
+	const cause = "the app looks for its database on localhost; "
+	if _, chosen := r.Config[dbenv.Setting]; group != "" {
+		if own := dbenv.Own(group, r.Config); len(own) > 0 {
+			return fmt.Sprintf("%scheck its own %s: paas config -a %s", cause, strings.Join(own, ", "), r.App)
+		} else if !chosen {
+			return fmt.Sprintf("%smake it read %s, or give it %s: %s%s=%s", cause, variable, group.Pattern(), set, dbenv.Setting, group)
+		}
+	}
+	return cause + "make it read the address of a linked database from " + variable + deploy
+}
+
+// refusedDatabase returns the variable of a link to the kind of database that text misses on localhost, or "". The group
+// may be "".
+func refusedDatabase(text string) (variable string, group dbenv.Group) {
+	port := ""
+	if m := localPortRE().FindStringSubmatch(text); m != nil {
+		port = m[1] + m[2]
+	} else if localSQLRE().MatchString(text) {
+		port = "3306"
+	}
+	switch {
+	case port == "" || !refusedRE().MatchString(text):
+		return "", ""
+	case port == "6379":
+		return "REDIS_URL", ""
+	case port == "27017":
+		return "MONGODB_URI", ""
+	case laravelRE().MatchString(text):
+		return dbenv.Source, dbenv.Laravel
+	case port == "3306":
+		return dbenv.Source, dbenv.MySQL
+	}
+	return dbenv.Source, dbenv.Postgres
+}

@@ -1,0 +1,41 @@
+package diagnosis
+
+import (
+	"strings"
+	"testing"
+
+	"paas/cluster"
+)
+
+func TestAFailedRequestGetsItsLikelyFix(t *testing.T) {
+	const refused = "Error: connect ECONNREFUSED 127.0.0.1:5432"
+	for _, c := range []struct{ variables, log, want string }{
+		{"", refused, "add Postgres: paas databases create postgres blog-db\nthen: paas link blog blog-db"},
+		{"DATABASE_URL", refused, "paas config set -a blog DATABASE_VARIABLES=pg"},
+		{"DATABASE_URL PGHOST", refused, "its own PGHOST"},
+		{"DATABASE_URL DATABASE_VARIABLES", refused, "from DATABASE_URL"},
+		{"DATABASE_URL", `server at "localhost" (::1), port 5432 failed: Connection refused (Connection: pgsql, SQL`, "=laravel"},
+		{"DATABASE_URL", "Can't connect to MySQL server on 'localhost'", "=mysql"},
+		{"DATABASE_URL", "connect ECONNREFUSED 198.19.255.10:5432", "paas logs"},
+		{"REDIS_URL", "dial tcp [::1]:6379: connect: connection refused", "from REDIS_URL"},
+		{"", "KeyError: 'SECRET_KEY'", "SECRET_KEY=VALUE"},
+		{"", "TypeError: util.isDate is not a function", "engines.node"},
+		{"", "TypeError: Cannot read properties of undefined (reading 'prototype')", "paas logs"},
+	} {
+		s := firstRelease("")
+		for key := range strings.FieldsSeq(c.variables) {
+			s.Releases[0].Config[key] = cluster.Secret{Box: []byte{1}}
+		}
+		if got := OfRequest(s.State(), &s.Apps[0], &s.Releases[0], []string{c.log}); !strings.Contains(got, c.want) {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
+
+func TestACrashOnANewNodeSuggestsAVersion(t *testing.T) {
+	x := &cluster.Deployment{App: "blog", Release: 1, State: cluster.DeploymentFailed, Failure: &cluster.Failure{Code: "rollout.crashed"}}
+	log := []string{"    at Object.<anonymous> (/app/node_modules/buffer-equal-constant-time/index.js:37:35)"}
+	if got := Advice(firstRelease("").State(), x, log); !strings.Contains(got, "engines.node") {
+		t.Errorf("got %q", got)
+	}
+}
