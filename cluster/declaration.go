@@ -33,7 +33,14 @@ type Declaration struct {
 	CopiedDirs []string `json:"copied_dirs,omitempty"`
 	// Once makes paas apply run the job for each new release.
 	Once bool `json:"once,omitempty"`
+	// OmitPort gives a prebuilt image the variable PORT only if Container.PortVariable is set. The server decides it with the
+	// app's first release, from LevelOrigins on.
+	OmitPort bool `json:"omit_port,omitempty"`
 }
+
+// RevisionCorrections is the ProjectMember.Revision from which services get Declaration.OmitPort, and the corrections
+// for known images and templates.
+const RevisionCorrections = 2
 
 // Type returns the process type of the service: web or main.
 func (d *Declaration) Type() ProcessType {

@@ -22,6 +22,7 @@ func Deployed(ctx context.Context, c *api.Client) (d compose.Deployed, err error
 	}
 	for _, n := range nodes {
 		d.NoRevisions = d.NoRevisions || n.Server && n.FeatureLevel > 0 && n.FeatureLevel < cluster.LevelProjectRevisions
+		d.NoCorrections = d.NoCorrections || n.Server && n.FeatureLevel > 0 && n.FeatureLevel < cluster.LevelOrigins
 	}
 	return d, err
 }

@@ -12,7 +12,7 @@ func TestAcceptedUnsetVariablesKeepValuesAndTheProjectKeepsItsRevision(t *testin
 		h := newHost(t)
 		h.apply("services: {a: {image: 'app:1', environment: {KEPT: hunter2}}}")
 		deployed, err := project.Deployed(t.Context(), h.client)
-		if err != nil || deployed.NoRevisions || deployed.Apps[0].Project.Revision != 1 || deployed.Apps[0].Release == nil {
+		if err != nil || deployed.NoRevisions || deployed.Apps[0].Project.Revision != 2 || deployed.Apps[0].Release == nil {
 			t.Fatalf("%v, %+v", err, deployed)
 		}
 		const text = "services: {a: {image: 'app:1', environment: {KEPT: $A, NEW: x$B}}}"

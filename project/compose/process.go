@@ -71,7 +71,7 @@ func (s *service) readProcess() {
 	} else if s.process.StopFirst = false; manual {
 		s.process.Job.Cron = ""
 	}
-	if s.envPort != s.process.Port {
+	if s.envPort != s.process.Port || s.corrects() {
 		s.process.Container.PortVariable = uint16(s.envPort)
 	}
 	if set.Autoscale != nil {

@@ -9,13 +9,16 @@ import (
 
 // currentRevision is the cluster.ProjectMember.Revision of new projects. Revision 0 ignores override files,
 // COMPOSE_FILE, COMPOSE_PROFILES and the routes of labels, publishes more ports, and only notes some differences.
-const currentRevision = 1
+// Revision 1 corrects neither known images nor the URLs of templates.
+const currentRevision = cluster.RevisionCorrections
 
 // Deployed is what a translation needs to know about the cluster. The zero value is an empty cluster.
 type Deployed struct {
 	Apps []api.AppInfo
 	// NoRevisions is set if a server is too old to store the revision of a project.
 	NoRevisions bool
+	// NoCorrections is set if a server is too old to translate the files of cluster.RevisionCorrections.
+	NoCorrections bool
 }
 
 func (d Deployed) members(name cluster.ProjectName) []api.AppInfo {
@@ -27,15 +30,24 @@ func (d Deployed) members(name cluster.ProjectName) []api.AppInfo {
 // revision returns the revision of the rules that apply to a project.
 func (d Deployed) revision(name cluster.ProjectName) int {
 	members := d.members(name)
-	if len(members) == 0 && !d.NoRevisions || slices.ContainsFunc(members, func(a api.AppInfo) bool { return a.Project.Revision > 0 }) {
+	if len(members) == 0 && !d.NoRevisions {
+		if d.NoCorrections {
+			return cluster.RevisionCorrections - 1
+		}
 		return currentRevision
 	}
-	return 0
+	revision := 0
+	for _, a := range members {
+		revision = max(revision, a.Project.Revision)
+	}
+	return min(revision, currentRevision)
 }
 
 const legacyReason = "the project follows the rules of an earlier version of paas"
 
 func (l *loader) legacy() bool { return l.Project.Revision == 0 }
+
+func (l *loader) corrects() bool { return l.Project.Revision >= cluster.RevisionCorrections }
 
 // differs refuses a key that would not do what it does in Docker Compose. A project that has been running with the
 // difference gets a note instead.

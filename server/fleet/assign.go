@@ -261,7 +261,7 @@ func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot 
 	one.Env = maps.Clone(config)
 	ours := map[string]string{"PAAS_APP": string(rel.App), "PAAS_PROCESS": string(t), "PAAS_INSTANCE": one.Instance(),
 		"PAAS_RELEASE": rel.Version.String(), "DYNO": one.Instance()}
-	if process.Port > 0 {
+	if omitted := rel.Prebuilt != "" && rel.Declaration != nil && rel.Declaration.OmitPort; process.Port > 0 && !omitted {
 		ours["PORT"] = strconv.Itoa(process.Port)
 	}
 	if c := process.Container; c != nil && c.PortVariable != 0 {

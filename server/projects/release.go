@@ -225,6 +225,7 @@ func (p *pass) updateConfig(s *service, values map[string]cluster.Redacted, u *u
 	owned := p.st.FileKeys(app)
 	if s.Declaration != nil {
 		u.Declaration = new(*s.Declaration)
+		u.Declaration.OmitPort = p.omitsPort(s)
 		u.Declaration.Keys, u.Declaration.Mounts = p.fileKeys(s, slices.Sorted(maps.Keys(want))), p.owned(s, nil).Mounts
 	}
 	keys := sorted(owned, slices.Collect(maps.Keys(want)))
@@ -249,6 +250,17 @@ func (p *pass) updateConfig(s *service, values map[string]cluster.Redacted, u *u
 	}
 	maps.Copy(u.SetConfig, marked)
 	return p.addShared(app, u)
+}
+
+// omitsPort decides cluster.Declaration.OmitPort. An app that has run with PORT may rely on it, and so may its clone.
+func (p *pass) omitsPort(s *service) bool {
+	if current := p.current(s); current != nil {
+		return current.Declaration != nil && current.Declaration.OmitPort
+	}
+	if s.CopyOf != nil {
+		return s.Declaration.OmitPort
+	}
+	return p.member(s).Revision >= cluster.RevisionCorrections && p.st.Settings().FeatureLevel >= cluster.LevelOrigins
 }
 
 // addShared adds the project's variables to an update: those that replace a removed value, and those that the app is yet to

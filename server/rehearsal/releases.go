@@ -140,7 +140,7 @@ func releaseCommand(by command.By, app *cluster.App, r *cluster.Release) command
 	stale := slices.DeleteFunc(slices.Sorted(maps.Keys(app.Config)), func(key string) bool { _, set := r.Config[key]; return set })
 	return command.CreateRelease{By: by, App: app.Name, Description: fmt.Sprintf("Rehearse %s of %s", r.Version, app.Child.Parent),
 		Commit: r.Commit, Image: r.Image, Variants: r.Variants, Files: r.Files, Declaration: r.Declaration,
-		SetConfig: r.Config, UnsetConfig: stale,
+		Prebuilt: r.Prebuilt, SetConfig: r.Config, UnsetConfig: stale,
 		Processes:        map[cluster.ProcessType]cluster.Process{t: r.Processes[t]},
 		DefaultFormation: map[cluster.ProcessType]int{cluster.ProcessMain: 1},
 		Rollout:          cluster.Rollout{MinHealthy: minHealthy, Deadline: r.Rollout.Deadline, Drain: time.Millisecond}}

@@ -32,9 +32,7 @@ func levelNeeded(c Command) int {
 				level = max(level, cluster.LevelProcessSettings)
 			}
 		}
-		if r.Declaration != nil && len(r.Declaration.CopiedDirs) > 0 {
-			level = max(level, cluster.LevelMountOptions)
-		}
+		level = max(level, declarationLevel(r.Declaration))
 		if len(r.Variants) > 0 {
 			level = max(level, cluster.LevelVariants)
 		}
@@ -73,6 +71,17 @@ func levelNeeded(c Command) int {
 		level = max(level, cluster.LevelDatabaseOptions)
 	}
 	return level
+}
+
+// declarationLevel returns the feature level that the newer fields of d need. d may be nil.
+func declarationLevel(d *cluster.Declaration) int {
+	switch {
+	case d != nil && d.OmitPort:
+		return cluster.LevelOrigins
+	case d != nil && len(d.CopiedDirs) > 0:
+		return cluster.LevelMountOptions
+	}
+	return 0
 }
 
 // recipeLevel returns the feature level that the kind and the extensions of c's database need.

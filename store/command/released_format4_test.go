@@ -23,6 +23,7 @@ var addedSinceFormat4 = map[string]string{
 	"cluster.BackupSettings.former":      "it is set from level 6 on",
 
 	"command.AcceptVolumeLoss.AnyNode": "it needs level 6",
+	"cluster.Declaration.omit_port":    "a release with it needs level 6",
 
 	"cluster.Secret.Links":         "a value with references needs level 6",
 	"cluster.Link.retired":         "it is set from level 6 on",

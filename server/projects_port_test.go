@@ -1,0 +1,30 @@
+package server
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestPrebuiltImagesOfNewProjectsGetPortOnlyFromTheirFile(t *testing.T) {
+	const file = `services: {a: {image: x, ports: ["3000"]}, b: {image: x, ports: ["3000"], environment: {PORT: 3000}}}`
+	for revision, want := range map[int]string{1: "3000", 2: ""} {
+		inBubble(t, func(t *testing.T) {
+			h := newHost(t)
+			p := h.translate(file)
+			p.Revision = revision
+			if err := h.applySteps(p, 1000); err != nil {
+				t.Fatal(err)
+			}
+			if plan, got := h.plan(p); plan.Changed() {
+				t.Errorf("the plan is not empty: %s", got)
+			}
+			for range 2 { // the next release keeps the decision, as that of an adopted app must
+				a, b := h.agent.env("shop-a", "web.1")["PORT"].Reveal(), h.agent.env("shop-b", "web.1")["PORT"].Reveal()
+				if a != want || b != "3000" {
+					t.Errorf("revision %d: PORT is %q and %q", revision, a, b)
+				}
+				h.apply(strings.ReplaceAll(file, "image: x", "image: next"))
+			}
+		})
+	}
+}
