@@ -74,6 +74,7 @@ func (l *loader) translate(ctx context.Context) {
 			s.reviewExternalNetworks()
 		}
 	}
+	l.correctURLs()
 	l.resolveAddresses()
 	l.replaceDatabases()
 	for _, s := range l.services {
