@@ -63,7 +63,7 @@ func (s *service) readProcess() {
 		if t == cluster.ProcessWeb {
 			s.process.Port = cmp.Or(s.process.Port, s.envPort) // a worker may share PORT with web, and not listen
 		} else if s.process.Port == 0 && s.HealthCheck == nil {
-			s.process.Port = s.privatePort() // so that dependent services wait until it listens
+			s.process.Port = cmp.Or(s.privatePort(), s.databasePort()) // so that dependent services wait until it listens
 		}
 		s.process.Check = s.check(set.Check)
 		s.readReplicas()

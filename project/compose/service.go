@@ -68,6 +68,7 @@ func (l *loader) translate(ctx context.Context) {
 	for _, s := range l.services {
 		if s.out.Database == nil && !s.skipped {
 			s.readImage(ctx)
+			s.correctImage()
 			s.readProcess()
 			s.readMounts()
 			s.reviewLabels()
