@@ -1,6 +1,7 @@
 package updates
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -144,7 +145,8 @@ func (m *Manager) CheckImage(ctx context.Context, name cluster.AppName) (*api.Im
 	return m.ImageStatus(ctx, name)
 }
 
-// check asks the registry about an image. A failure keeps the previous result for that image.
+// check asks the registry about an image. A failure keeps the previous result for that image, apart from a digest
+// that was read before it.
 func (m *Manager) check(ctx context.Context, app *cluster.App, image string) cluster.ImageCheck {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -157,6 +159,7 @@ func (m *Manager) check(ctx context.Context, app *cluster.App, image string) clu
 	if last := app.OwnUpdates().Check; last != nil && last.Image == image {
 		kept = *last
 	}
+	kept.Digest = cmp.Or(found.Digest, kept.Digest)
 	kept.Error, kept.RetryAt = control.PlainLine(control.FailureText(err)), now.Add(retryPause)
 	if kept.RateLimited = errors.Is(err, registries.ErrRateLimited); kept.RateLimited {
 		kept.RetryAt = now.Add(rateLimitPause)
@@ -178,8 +181,8 @@ func (m *Manager) lookUp(ctx context.Context, app *cluster.App, image string) (f
 		return found, err
 	}
 	tags, err := repository.Tags(ctx)
-	if errors.Is(err, registries.ErrNotFound) && found.Digest != "" && app.OwnUpdates().Settings.Policy != cluster.UpdatesPatch {
-		return found, nil // some registries list no tags
+	if err != nil && found.Digest != "" && digestSuffices(app.OwnUpdates().Settings.Policy, err) {
+		return found, nil
 	} else if err != nil {
 		return found, err
 	}
@@ -194,4 +197,13 @@ func (m *Manager) lookUp(ctx context.Context, app *cluster.App, image string) (f
 		}
 	}
 	return found, nil
+}
+
+// digestSuffices reports whether a check succeeds although the listing of tags has failed with err. Some registries list
+// no tags, and some repositories have too many.
+func digestSuffices(policy cluster.UpdatePolicy, err error) bool {
+	if policy == cluster.UpdatesDigest {
+		return !errors.Is(err, registries.ErrRateLimited)
+	}
+	return policy != cluster.UpdatesPatch && errors.Is(err, registries.ErrNotFound)
 }
