@@ -1,0 +1,72 @@
+package platform
+
+import (
+	"cmp"
+	"path"
+	"slices"
+
+	"paas/builder/plain"
+	"paas/cluster"
+)
+
+// render translates the first web service, and the workers that are built like it.
+func render(d *Description, f value) {
+	services := f.at("services").items()
+	for _, db := range f.at("databases").items() {
+		db.use()
+		d.AddDatabase("postgres")
+	}
+	for _, s := range services {
+		if d.AddDatabase(s.at("type").peek()) {
+			s.use()
+		}
+	}
+	i := slices.IndexFunc(services, func(s value) bool { return s.at("type").peek() == "web" })
+	if i < 0 {
+		return
+	}
+	web := services[i]
+	renderWeb(d, web)
+	for _, s := range services {
+		differs := func(key string) bool { return s.at(key).peek() != web.at(key).peek() }
+		if s.at("type").peek() == "worker" && d.Commands["worker"] == "" &&
+			!slices.ContainsFunc([]string{"runtime", "env", "rootDir", "dockerfilePath", "repo"}, differs) {
+			s.skip(renderHousekeeping + " rootDir dockerfilePath buildCommand")
+			d.setCommand("worker", cmp.Or(s.at("startCommand").text(), s.at("dockerCommand").text()))
+		}
+	}
+}
+
+const renderHousekeeping = "type name plan region repo branch runtime env autoDeploy autoDeployTrigger"
+
+func renderWeb(d *Description, s value) {
+	s.skip(renderHousekeeping)
+	if d.Runtime = Native; cmp.Or(s.at("runtime").peek(), s.at("env").peek()) == "docker" {
+		d.Runtime, d.Dockerfile = Docker, s.at("dockerfilePath").text()
+	}
+	d.Folder = path.Join(s.at("rootDir").text(), s.at("dockerContext").text())
+	d.Build, d.Output, d.CheckPath = s.at("buildCommand").text(), s.at("staticPublishPath").text(), s.at("healthCheckPath").text()
+	d.setCommand(cluster.ProcessWeb, cmp.Or(s.at("startCommand").text(), s.at("dockerCommand").text()))
+	d.setCommand(cluster.ProcessRelease, s.at("preDeployCommand").text())
+	d.Volumes = s.at("disk.mountPath").texts()
+	s.skip("disk.name disk.sizeGB")
+	for _, r := range s.at("routes").items() {
+		if r.at("source").peek() == "/*" && r.at("destination").peek() == "/index.html" {
+			d.SinglePage = true
+			r.use()
+		}
+	}
+	for _, v := range s.at("envVars").items() {
+		key := v.at("key").peek()
+		linked := key == "DATABASE_URL" && v.at("fromDatabase").content != nil || key == "REDIS_URL" && v.at("fromService").content != nil
+		switch {
+		case key == "":
+			continue
+		case v.at("generateValue").peek() == "true" && cluster.ValidateConfigKey(key) == nil:
+			d.Secrets = append(d.Secrets, key)
+		case !linked && !d.setVariable(key, v.at("value")):
+			d.Unset = append(d.Unset, plain.Line(key))
+		}
+		v.use()
+	}
+}
