@@ -56,6 +56,7 @@ func (b *Builder) runJob(ctx context.Context, j *job) (*Result, error) {
 	defer cancel()
 	b.active.Add(1)
 	defer b.active.Add(-1)
+	defer j.closeTree()
 	res, err := j.run(limited)
 	if err == nil && j.req.Test != nil {
 		res.Test, err = j.testImage(limited, res.Image)
@@ -81,22 +82,24 @@ func (b *Builder) runJob(ctx context.Context, j *job) (*Result, error) {
 
 // job is one build under way.
 type job struct {
-	b        *Builder
-	req      Request
-	out      *output
-	masker   *mask.Masker
-	settings detect.Settings
-	found    detect.Detection
-	recipe   *recipe.Recipe // nil unless the Dockerfile is generated
-	options  recipe.Options
-	use      detect.DockerfileUse // of the app's own Dockerfile
-	facts    detect.ImageFacts    // of the finished image
-	site     bool                 // the image serves the files that the build of a detected app made
-	bases    []cluster.Base
-	triggers []string // ONBUILD instructions of the images that the build uses
-	fetched  []string // images that fetchOnce has fetched
-	phases   map[string]time.Duration
-	upload   *upload // nil unless the image comes from an archive
+	b         *Builder
+	req       Request
+	out       *output
+	masker    *mask.Masker
+	settings  detect.Settings
+	found     detect.Detection
+	recipe    *recipe.Recipe // nil unless the Dockerfile is generated
+	options   recipe.Options
+	use       detect.DockerfileUse // of the app's own Dockerfile
+	facts     detect.ImageFacts    // of the finished image
+	site      bool                 // the image serves the files that the build of a detected app made
+	bases     []cluster.Base
+	triggers  []string // ONBUILD instructions of the images that the build uses
+	fetched   []string // images that fetchOnce has fetched
+	phases    map[string]time.Duration
+	tree      *os.Root // the whole source; nil before plan
+	workspace *os.Root // nil unless the context is a workspace above the app's folder
+	upload    *upload  // nil unless the image comes from an archive
 }
 
 // slot waits until fewer builds run than may.
@@ -185,28 +188,11 @@ func (j *job) run(ctx context.Context) (*Result, error) {
 		return nil, err
 	}
 	j.addAppSettings()
-	maskValues(j.masker, j.settings.Manifest.Build.Args)
 	if _, err := j.settings.Env(j.req.Keys); err != nil {
 		return nil, err
 	}
-	var rival string
-	if j.found, rival, err = recipe.Choose(root.FS(), j.settings, j.req.App); err != nil {
+	if err := j.plan(root.FS()); err != nil {
 		return nil, err
-	}
-	j.step("%s", j.found.Headline())
-	if rival != "" {
-		j.warn(rival)
-	}
-	if j.settings.Manifest.Build.Command != "" && j.found.Method.Language() == "" {
-		j.warn(fmt.Sprintf("the build command has no effect with method %q, only in a generated Dockerfile", j.found.Method))
-	}
-	for _, w := range source.CheckWatch(root.FS(), j.settings.Manifest.Build.Watch) {
-		j.warn(w)
-	}
-	if j.settings.AppJSON != nil {
-		for _, w := range j.settings.AppJSON.Warnings {
-			j.warn(w)
-		}
 	}
 	switch j.found.Method {
 	case detect.MethodImage:

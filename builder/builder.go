@@ -69,10 +69,13 @@ type Request struct {
 	Key cluster.AppKey
 	Dir string `cbor:"-"` // unpacked source tree
 	// Folder of the tree that the app lies in; "" is what the tree's paas.toml says, else
-	// its root. The build sees nothing outside of it.
+	// its root. The build sees nothing outside of it, except for a workspace that lists it.
 	Folder string
 	// Settings complete those of the tree.
 	Settings cluster.BuildSettings
+	// Detection, Released and Mounts are those of plan.App.
+	Detection        int
+	Released, Mounts bool
 	// Image is a prebuilt image that the engine has or can pull.
 	Image   string
 	Archive *Archive `cbor:"-"`
@@ -128,6 +131,8 @@ type Result struct {
 	Reason    string // why this method
 	Processes map[cluster.ProcessType]cluster.Process
 	Rollout   cluster.Rollout
+	// Detection is that of plan.Plan, or else of the request.
+	Detection int
 	// Variants are the image for further architectures of Request.Archs.
 	Variants []cluster.Image
 	// Declared holds the process settings that the source has, which take precedence over manual ones.
@@ -179,10 +184,9 @@ type Builder struct {
 	unlimited sync.Once // says once that steps have no limits
 
 	mu     sync.Mutex
-	later  bool                       // the last collection left what was fresh or in use
-	asked  map[string]time.Time       // base images: when this process last asked their registry
-	misses map[string]*pullError      // base images: the last pull that failed
-	shown  map[cluster.AppName]string // the Dockerfile that an app's pusher has seen last
+	later  bool                  // the last collection left what was fresh or in use
+	asked  map[string]time.Time  // base images: when this process last asked their registry
+	misses map[string]*pullError // base images: the last pull that failed
 }
 
 // New opens the registry in c.Dir and binds its port, so that Endpoint is known.
@@ -200,7 +204,7 @@ func New(c Config) (*Builder, error) {
 	b := &Builder{
 		config: c, logger: logger, engine: e,
 		slots: make(chan struct{}, c.Limits.Concurrent), dirty: make(chan struct{}, 1),
-		asked: map[string]time.Time{}, misses: map[string]*pullError{}, shown: map[cluster.AppName]string{},
+		asked: map[string]time.Time{}, misses: map[string]*pullError{},
 	}
 	b.registry, err = registry.New(registry.Config{Dir: registryDir(c.Dir), Addr: c.Registry.Addr, Sources: c.Sources, Logger: logger})
 	if err != nil {

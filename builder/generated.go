@@ -18,18 +18,9 @@ import (
 // generatedName is the generated Dockerfile's name in the context.
 const generatedName = ".paas.Dockerfile"
 
-// generated builds the app with a generated Dockerfile, which it shows in the log.
+// generated builds the app with a generated Dockerfile.
 func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
-	r, err := recipe.For(root.FS(), j.settings, j.req.App, j.found.Method)
-	if err != nil {
-		return nil, err
-	}
-	for _, n := range r.Notes {
-		j.out.indented(n)
-	}
-	for _, w := range r.Warnings {
-		j.warn(w)
-	}
+	r := j.recipe
 	if ended := r.Release.Ended(time.Now()); ended != "" {
 		j.warn(ended)
 	}
@@ -41,7 +32,7 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	j.recipe, j.options, j.site = r, o, r.Site
+	j.options, j.site = o, r.Site
 	text := func(e Engine) string {
 		o.Classic = e == EngineClassic
 		return r.Dockerfile(o)
@@ -49,7 +40,7 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 	if err := j.fetchStageImages(ctx, text(kind)); err != nil {
 		return nil, err
 	}
-	j.showDockerfile(text(kind))
+	j.step("Generated a Dockerfile (to view it: paas build --explain)")
 	rules := j.generatedRules(root, r)
 	began := time.Now()
 	t, err := j.generatedContext(ctx, root)
@@ -65,7 +56,7 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 		j.b.logger.Warn("package retry not recorded", "app", j.req.App, "err", err)
 	}
 	if _, failed := errors.AsType[*engineError](err); failed {
-		return nil, cmp.Or(recipe.OutdatedLock(root.FS(), j.out.recent()), err)
+		return nil, cmp.Or(recipe.OutdatedLock(cmp.Or(j.workspace, root).FS(), j.out.recent()), err)
 	}
 	return result, err
 }
@@ -73,7 +64,7 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 // generatedContext lists the context of a generated Dockerfile.
 func (j *job) generatedContext(ctx context.Context, root *os.Root) (*source.Context, error) {
 	skip := func(name string) bool { return name == ".git" || name == generatedName }
-	return source.List(ctx, root, source.Spec{Dir: ".", Skip: skip}, j.b.config.Limits.Source)
+	return source.List(ctx, cmp.Or(j.workspace, root), source.Spec{Dir: ".", Skip: skip}, j.b.config.Limits.Source)
 }
 
 // recipeOptions fetches a recipe's base images and returns the inputs of its Dockerfile.
@@ -125,20 +116,6 @@ func (j *job) fetchStageImages(ctx context.Context, text string) error {
 		}
 	}
 	return nil
-}
-
-// showDockerfile logs the generated Dockerfile, unless the app's last build on this server logged the same text.
-func (j *job) showDockerfile(text string) {
-	j.b.mu.Lock()
-	same := j.b.shown[j.req.App] == text
-	j.b.shown[j.req.App] = text
-	j.b.mu.Unlock()
-	if same {
-		j.step("Dockerfile unchanged since the last build (to view it: paas build --explain)")
-		return
-	}
-	j.step("Generated a Dockerfile (to customize it: paas build --write)")
-	j.out.indented(text)
 }
 
 // base chooses among candidates, best first. If the registry is unreachable or lacks the best, it falls back to an

@@ -70,7 +70,7 @@ func (j *job) static(ctx context.Context, root *os.Root) (*Result, error) {
 	toFinish := func(name string, size int64) bool {
 		return site.Finishes(strings.TrimPrefix(name, siteFolder+"/"), size)
 	}
-	text := recipe.Site(siteFolder, j.settings.Manifest.Build, recipe.Options{SiteServer: base, Finished: !t.Contains(toFinish)})
+	text := recipe.Site(siteFolder, j.settings, recipe.Options{SiteServer: base, Finished: !t.Contains(toFinish)})
 	j.out.indented(text)
 	t.Add(generatedName, []byte(text+j.siteRules(root, ".", dir)))
 	return j.buildAndFinish(ctx, began, buildSpec{context: t, dockerfile: generatedName})

@@ -19,7 +19,9 @@ func BuildNodes(s *cluster.State, leader cluster.NodeID, arch string, usable fun
 		if n.BuildMode() == cluster.BuildsOff || arch != "" && n.Arch != "" && n.Arch != arch || !usable(n) {
 			continue
 		}
-		open := n.OpenForBuilds() && s.Settings().FeatureLevel >= cluster.LevelBuildNodes
+		// A node below LevelOrigins would build every app by the first version of the detection.
+		level := s.Settings().FeatureLevel
+		open := n.OpenForBuilds() && level >= cluster.LevelBuildNodes && n.FeatureLevel >= min(level, cluster.LevelOrigins)
 		group := others
 		switch {
 		case open && n.IsBuildNode():

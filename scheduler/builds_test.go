@@ -29,7 +29,7 @@ func buildCluster(descriptions ...string) *cluster.State {
 			case "cordoned":
 				n.Cordoned = true
 			case "old":
-				n.FeatureLevel = cluster.LevelBuildNodes - 1
+				n.FeatureLevel = cluster.LevelOrigins - 1
 			default:
 				n.OperatorLabels = map[string]string{cluster.LabelBuilds: word}
 			}

@@ -24,6 +24,8 @@ type AppJSON struct {
 	Checks    map[cluster.ProcessType]cluster.Check
 	Test      TestSettings
 	Review    ReviewSettings
+	// Addons are plans such as "heroku-postgresql".
+	Addons []string
 	// Warnings are for the pusher: what the file asks for and does not get.
 	Warnings []string
 
@@ -238,7 +240,8 @@ func (a *AppJSON) warnScripts(f appJSONFields) {
 		warn("app.json: buildpacks are ignored; to use Cloud Native Buildpacks, set builder = \"heroku/builder:24\" " +
 			"under [build] in paas.toml")
 	}
-	if names := addonPlans(f.Addons); len(names) > 0 {
+	a.Addons = addonPlans(f.Addons)
+	if names := slices.Clone(a.Addons); len(names) > 0 {
 		for i := range names {
 			names[i] = plain.Quote(names[i])
 		}

@@ -8,6 +8,9 @@ import (
 	"paas/cluster"
 )
 
+// AppSettings names the origin of what With has set.
+const AppSettings = "the app's settings"
+
 // With returns s with the build settings of an app. It returns a warning for each one that paas.toml overrides.
 func (s Settings) With(app cluster.BuildSettings) (_ Settings, warnings []string) {
 	overridden := func(name string) {
@@ -18,7 +21,7 @@ func (s Settings) With(app cluster.BuildSettings) (_ Settings, warnings []string
 	switch {
 	case app.Dockerfile == "":
 	case b.Method == MethodAuto, b.Method == MethodDockerfile && b.Dockerfile == "":
-		b.Method, b.Dockerfile, s.DockerfileOrigin = MethodDockerfile, app.Dockerfile, "the app's settings"
+		b.Method, b.Dockerfile, s.DockerfileOrigin = MethodDockerfile, app.Dockerfile, AppSettings
 	case b.Dockerfile != app.Dockerfile:
 		overridden("Dockerfile path")
 	}
@@ -31,7 +34,7 @@ func (s Settings) With(app cluster.BuildSettings) (_ Settings, warnings []string
 	case app.StartCommand == "":
 	case own == "":
 		s.procfile = cluster.CloneConfig(s.procfile)
-		s.procfile[cluster.ProcessWeb] = app.StartCommand
+		s.procfile[cluster.ProcessWeb], s.ownStart = app.StartCommand, true
 	case own != app.StartCommand:
 		overridden("start command")
 	}

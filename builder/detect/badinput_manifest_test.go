@@ -50,6 +50,7 @@ var manifestColumns = map[string]column{
 	"GitRetentionDays": text("git_retention_days = %s\n", never, nil, "0"),
 
 	"Build.Folder":     text("[build]\nfolder = %s\n", isFolder, nil),
+	"Build.Detection":  text("[build]\ndetection = %s\n", never, nil),
 	"Build.Method":     text("[build]\nmethod = %s\n", oneOf(schema.Methods()...), nil),
 	"Build.Dockerfile": text("[build]\ndockerfile = %s\n", isPath, nil),
 	"Build.Target":     text("[build]\ntarget = %s\n", isTarget, func(m any) any { return buildOf(m).Target }),

@@ -1,6 +1,7 @@
 package detect
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"path/filepath"
@@ -52,6 +53,11 @@ func readBuild(t tomlTable) BuildSettings {
 		t.failHint("method", `add builder = "heroku/builder:24"`, "method \"buildpacks\" requires a builder")
 	}
 	return b
+}
+
+// IsLegacy returns the value of Settings.Legacy for an app whose current release has a version of the detection.
+func (b BuildSettings) IsLegacy(current int) bool {
+	return cmp.Or(b.Detection, current) < schema.LatestDetection
 }
 
 // argRE matches the names that a Dockerfile can refer to.

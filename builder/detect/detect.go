@@ -19,6 +19,8 @@ type Detection struct {
 	Dir string
 	// Dockerfile is the path of the tree's Dockerfile, for MethodDockerfile.
 	Dockerfile string
+	// Generator is set if MethodSite was detected.
+	Generator Generator
 }
 
 // siteDirs are the folders that are searched for a static site's index.html.
@@ -51,6 +53,9 @@ func (s Settings) Detect(fsys fs.FS) (Detection, error) {
 	case b.Method != MethodAuto:
 		return Detection{Method: b.Method, Reason: ManifestFile}, nil
 	}
+	if found, ok := s.siteGenerator(fsys); ok {
+		return found, nil
+	}
 	if l, mark, ok := languageOf(fsys); ok {
 		return Detection{Method: l.method, Reason: mark}, nil
 	}
@@ -58,6 +63,13 @@ func (s Settings) Detect(fsys fs.FS) (Detection, error) {
 		if pythonCommandRE().MatchString(command) {
 			return Detection{Method: MethodPython, Reason: "python in the Procfile"}, nil
 		}
+	}
+	configs, _ := fs.Glob(fsys, "vite.config.*")                                                           // the pattern is valid
+	if !s.Legacy && len(configs) > 0 && Exists(fsys, "package.json") && !Exists(fsys, "dist/index.html") { // it has no build script
+		return Detection{Method: MethodNode, Reason: configs[0]}, nil
+	}
+	if dir := s.Platform.Output; dir != "" && Exists(fsys, indexIn(dir)) {
+		return Detection{Method: MethodStatic, Reason: s.Platform.Files[0], Dir: dir}, nil
 	}
 	if dir, ok := siteDir(fsys); ok {
 		return Detection{Method: MethodStatic, Reason: indexIn(dir), Dir: dir}, nil
@@ -98,13 +110,12 @@ func (s Settings) staticSite(fsys fs.FS) (Detection, error) {
 	return d, nil
 }
 
-// SinglePage reports whether a site serves its index page for unknown paths. It returns usual if paas.toml does not set
-// spa.
-func (b BuildSettings) SinglePage(usual bool) bool {
-	if b.SPA != nil {
-		return *b.SPA
+// SinglePage reports whether a site serves its index page for unknown paths. It returns usual if no file decides.
+func (s Settings) SinglePage(usual bool) bool {
+	if spa := s.Manifest.Build.SPA; spa != nil {
+		return *spa
 	}
-	return usual
+	return usual || s.Platform.SinglePage
 }
 
 // siteDir finds the folder of a static site.
@@ -179,7 +190,7 @@ func topNames(fsys fs.FS) []string {
 
 // DefinesWeb reports whether the settings define the web process, or define that there is none.
 func (s Settings) DefinesWeb() bool {
-	return s.procfile.services() || s.Manifest.Processes[cluster.ProcessWeb].Command != ""
+	return s.procfile.services() && !s.keepsWeb || s.Manifest.Processes[cluster.ProcessWeb].Command != ""
 }
 
 // Commands returns the command lines of all processes in the settings, sorted by process name.
@@ -203,6 +214,8 @@ func (d Detection) Headline() string {
 		return fmt.Sprintf("Using a prebuilt image (%s)", d.Reason)
 	case MethodBuildpacks:
 		return fmt.Sprintf("Building with buildpacks (%s)", d.Reason)
+	case MethodSite:
+		return fmt.Sprintf("%s site detected (%s)", cmp.Or(d.Generator, "Generated"), d.Reason)
 	case MethodStatic:
 		return fmt.Sprintf("Static site detected (%s)", d.Reason)
 	}

@@ -114,7 +114,10 @@ func isPlainName(name string) bool {
 }
 
 // IsApp reports whether a tree looks like an app: it can be built, or it has a Procfile.
-func IsApp(fsys fs.FS) bool { return markerFile(fsys, ".") != "" || Exists(fsys, ProcFile) }
+func IsApp(fsys fs.FS) bool {
+	generator, _ := FindGenerator(fsys)
+	return markerFile(fsys, ".") != "" || Exists(fsys, ProcFile) || generator != ""
+}
 
 // markerFile returns the file that makes a folder look like an app, or "".
 func markerFile(fsys fs.FS, dir string) string {

@@ -13,7 +13,8 @@ var healthURL = cluster.Pattern(`https?://[^/\s'"]+(/[^\s'"|;&?#]*)`)
 // HealthHint suggests a check for paas.toml if the image has a HEALTHCHECK and the web process has no check. The
 // HEALTHCHECK is not run, so web would be healthy as soon as its port accepts connections. Otherwise it returns "".
 func (s Settings) HealthHint(img ImageFacts) string {
-	if len(img.Health) == 0 || img.Health[0] == "NONE" || s.Manifest.Processes[cluster.ProcessWeb].Check != nil {
+	if len(img.Health) == 0 || img.Health[0] == "NONE" || s.Manifest.Processes[cluster.ProcessWeb].Check != nil ||
+		s.Platform.CheckPath != "" {
 		return ""
 	}
 	if s.AppJSON != nil {

@@ -66,6 +66,9 @@ func (m Method) Language() string {
 	return ""
 }
 
+// Generated reports whether paas writes the Dockerfile.
+func (m Method) Generated() bool { return m == MethodSite || m.Language() != "" }
+
 // isTauriApp reports whether the tree is a Tauri app. Only its pages can be served, not its Rust code.
 func isTauriApp(fsys fs.FS) bool { return IsDir(fsys, "src-tauri") }
 

@@ -59,6 +59,7 @@ const (
 	MethodDotnet     Method = "dotnet"
 	MethodRust       Method = "rust"
 	MethodDeno       Method = "deno"
+	MethodSite       Method = "site"
 	MethodStatic     Method = "static"
 	MethodImage      Method = "image"
 	MethodBuildpacks Method = "buildpacks"
@@ -68,6 +69,7 @@ const (
 type BuildSettings struct {
 	Folder     string // the app's folder of the tree; "" for the root
 	Method     Method
+	Detection  int    // the version of the rules; 0 leaves it to the app
 	Dockerfile string // path in the tree
 	Command    string // builds the app in a generated Dockerfile
 	Target     string // stage of the Dockerfile

@@ -69,7 +69,7 @@ func (s Settings) types(img ImageFacts) []cluster.ProcessType {
 	for t := range s.Manifest.Processes {
 		types[t] = true
 	}
-	if !s.procfile.services() && len(img.Command)+len(img.Entrypoint) > 0 {
+	if (!s.procfile.services() || s.keepsWeb) && len(img.Command)+len(img.Entrypoint) > 0 {
 		types[cluster.ProcessWeb] = true
 	}
 	return slices.Sorted(maps.Keys(types))
@@ -102,8 +102,8 @@ func (s Settings) process(t cluster.ProcessType, method Method, img ImageFacts) 
 	}
 	if t == cluster.ProcessWeb {
 		p.Check.Kind = cluster.CheckTCP
-		if p.Port == 0 {
-			p.Port = img.port()
+		if p.Port = cmp.Or(p.Port, s.Platform.Port, img.port()); s.Platform.CheckPath != "" {
+			p.Check = cluster.Check{Kind: cluster.CheckHTTP, Path: s.Platform.CheckPath}
 		}
 	}
 	if s.AppJSON != nil {
@@ -145,13 +145,21 @@ func (s Settings) command(p *cluster.Process, t cluster.ProcessType, method Meth
 		return nil
 	}
 	p.Command = Argv(line)
-	switch set.Entrypoint {
+	switch s.entrypointOf(t) {
 	case EntrypointKeep:
 		p.KeepEntrypoint = len(img.Entrypoint) > 0
 	case EntrypointDefault:
 		p.KeepEntrypoint = keepsEntrypoint(method, img)
 	}
 	return nil
+}
+
+// entrypointOf returns the setting for a process type.
+func (s Settings) entrypointOf(t cluster.ProcessType) Entrypoint {
+	if own := s.Manifest.Processes[t].Entrypoint; own != EntrypointDefault || s.Platform.Commands[t] == "" || !s.Platform.ReplacesEntrypoint {
+		return own
+	}
+	return EntrypointReplace
 }
 
 // keepsEntrypoint reports whether commands are passed to an image's entrypoint by default. Users write entrypoints to
@@ -174,6 +182,12 @@ func (i ImageFacts) port() int {
 // knows what the app has.
 func (s Settings) Env(keys map[string]bool) (map[string]cluster.Redacted, error) {
 	env := map[string]cluster.Redacted{}
+	for key, value := range s.Platform.Env {
+		env[key] = cluster.Redacted(value)
+	}
+	for _, key := range s.Platform.Secrets {
+		env[key] = identity.NewSecret()
+	}
 	var missing []string
 	if s.AppJSON != nil {
 		for key, spec := range s.AppJSON.Env {
@@ -198,14 +212,17 @@ func (s Settings) Env(keys map[string]bool) (map[string]cluster.Redacted, error)
 	return env, nil
 }
 
-// Undefaulted returns the variables of app.json without a fixed default: those that are generated, and those that the
+// Undefaulted returns the variables of the source without a fixed default: those that are generated, and those that the
 // user must set. Both are sorted.
 func (s Settings) Undefaulted() (generated, required []string) {
-	if s.AppJSON == nil {
-		return nil, nil
+	file := cmp.Or(s.AppJSON, &AppJSON{})
+	for _, key := range s.Platform.Secrets {
+		if spec := file.Env[key]; !spec.hasValue && !spec.Generate && s.Manifest.Env[key] == "" {
+			generated = append(generated, key)
+		}
 	}
-	for _, key := range slices.Sorted(maps.Keys(s.AppJSON.Env)) {
-		switch spec := s.AppJSON.Env[key]; {
+	for _, key := range slices.Sorted(maps.Keys(file.Env)) {
+		switch spec := file.Env[key]; {
 		case spec.hasValue || s.Manifest.Env[key] != "":
 		case spec.Generate:
 			generated = append(generated, key)
@@ -213,6 +230,7 @@ func (s Settings) Undefaulted() (generated, required []string) {
 			required = append(required, key)
 		}
 	}
+	slices.Sort(generated)
 	return generated, required
 }
 

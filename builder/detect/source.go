@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"paas/builder/plain"
+	"paas/builder/platform"
 	"paas/cluster"
 )
 
@@ -47,6 +48,21 @@ type Settings struct {
 	AppJSON  *AppJSON
 	// DockerfileOrigin names what has chosen the Dockerfile, unless that is the source tree.
 	DockerfileOrigin string
+	// Legacy selects the first version of the detection, with which an app keeps building as it did.
+	Legacy bool
+	// Platform is zero before WithPlatform.
+	Platform platform.Description
+	// Place is zero if nothing outside the app's folder may be read.
+	Place Place
+
+	ownStart bool // the app's settings have the web command
+	keepsWeb bool // the other processes are a platform's, which has a web process too
+}
+
+// Place is the folder of an app in its repository.
+type Place struct {
+	Tree   fs.FS
+	Folder string
 }
 
 // Read parses the files that describe an app.

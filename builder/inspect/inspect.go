@@ -5,10 +5,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"strings"
 
 	"paas/builder/detect"
-	"paas/builder/recipe"
+	"paas/builder/plan"
 	"paas/cluster"
 )
 
@@ -43,37 +42,18 @@ func Tree(tree fs.FS, folder string, own cluster.BuildSettings) (*Result, error)
 }
 
 func (r *Result) fill(tree fs.FS, folder string, own cluster.BuildSettings) error {
-	dir, err := detect.Folder(tree, folder)
-	if err != nil {
-		return err
+	p, err := plan.Tree(tree, folder, own)
+	if fsys, unread := fs.Sub(tree, p.Settings.Place.Folder); unread == nil {
+		r.Variables = variables(fsys, p.Settings)
+		r.Databases = databases(fsys, r.Variables)
 	}
-	fsys, err := fs.Sub(tree, dir)
-	if err != nil {
-		return err
+	if p.Found.Method != detect.MethodAuto {
+		r.Method, r.Start = p.Found.Headline(), p.Start()
 	}
-	s, err := detect.Read(fsys)
-	if err != nil {
-		return err
+	if p.Recipe != nil {
+		for name := range p.Recipe.Secrets { // the build generates them
+			delete(r.Variables, name)
+		}
 	}
-	s, _ = s.With(own) // the build shows the warnings
-	r.Variables = variables(fsys, s)
-	r.Databases = databases(fsys, r.Variables)
-	found, _, err := recipe.Choose(fsys, s, "app")
-	if err != nil {
-		return err
-	}
-	if r.Method, r.Start = found.Headline(), s.WebCommand(); found.Method.Language() == "" {
-		return nil
-	}
-	plan, err := recipe.For(fsys, s, "app", found.Method)
-	if err != nil {
-		return err
-	}
-	for name := range plan.Secrets { // the build generates them
-		delete(r.Variables, name)
-	}
-	if r.Start == "" {
-		r.Start = strings.TrimPrefix(strings.Join(plan.Start(), " "), "/bin/sh -c ")
-	}
-	return nil
+	return err
 }

@@ -18,7 +18,7 @@ func Choose(fsys fs.FS, s detect.Settings, app cluster.AppName) (found detect.De
 		return found, "", err
 	}
 	kinds := append([]detect.Detection{found}, s.Alternatives(fsys, found)...)
-	if found.Method.Language() == "" && len(s.Manifest.Build.Packages) > 0 {
+	if !found.Method.Generated() && len(s.Manifest.Build.Packages) > 0 {
 		return found, fmt.Sprintf("paas.toml: packages has no effect with method %q, only in a generated Dockerfile", found.Method), nil
 	}
 	if len(kinds) == 1 {

@@ -13,6 +13,7 @@ type dockerfile struct {
 	Options
 	system    system
 	command   string   // see buildCommand
+	member    string   // see Recipe
 	web       []string // the command of the image, once it is written
 	text      strings.Builder
 	versioned bool // the stage has CONFIG_VERSION

@@ -3,6 +3,7 @@ package recipe
 import (
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"path"
 	"slices"
 	"strings"
@@ -129,6 +130,15 @@ func (f framework) configured(src source, p packageJSON) framework {
 		}
 	case "@sveltejs/kit":
 		f = f.withSvelteAdapter(p, config("svelte.config")+config("vite.config"))
+	case "vitepress":
+		if dirs, _ := fs.Glob(src, "*/.vitepress"); !src.settings.Legacy && !detect.IsDir(src, "docs/.vitepress") {
+			if detect.IsDir(src, ".vitepress") {
+				dirs = []string{".vitepress"}
+			}
+			if len(dirs) > 0 && barePathRE().MatchString(dirs[0]) {
+				f.build, f.output = "vitepress build "+path.Dir(dirs[0]), dirs[0]+"/dist"
+			}
+		}
 	case "astro":
 		f.output = outputIn(config("astro.config"), f.output)
 	case "vite":

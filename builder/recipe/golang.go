@@ -23,8 +23,12 @@ type goApp struct {
 	mains    []goMain // the main packages to build
 	web      string   // the binary of the web process; "" if the settings define web
 	folders  []string // data folders that are copied with the binaries
+	files    []string // likewise
+	shell    bool     // a command needs one
 	notes    []string
 }
+
+const goImage = "golang:1-trixie"
 
 // goMain is one main package.
 type goMain struct{ dir, name string }
@@ -36,10 +40,6 @@ var (
 	shellWordRE = cluster.Pattern(`^[A-Za-z0-9_][A-Za-z0-9_.@+-]*$`)
 )
 
-// goDataDirs are folders that Go programs commonly read at run time.
-var goDataDirs = []string{"assets", "config", "configs", "data", "db", "dist", "i18n", "locales", "migrations",
-	"public", "static", "templates", "ui", "views", "web", "www"}
-
 // goModulesInC are popular modules that need a C compiler, with the headers that the build image lacks.
 var goModulesInC = []struct{ path, headers string }{
 	{"github.com/mattn/go-sqlite3", ""}, {"github.com/confluentinc/confluent-kafka-go", ""},
@@ -48,29 +48,29 @@ var goModulesInC = []struct{ path, headers string }{
 }
 
 func planGo(src source) (*Recipe, error) {
-	g, err := readGoModules(src)
+	context, member, w := src, "", src.findWorkspace(goMemberPatterns)
+	if w != nil {
+		context, member = w.root, w.member
+	}
+	g, err := readGoModules(context)
 	if err != nil {
 		return nil, err
 	}
 	g.c = g.c || slices.ContainsFunc(src.system.packages, func(name string) bool { return strings.HasSuffix(name, "-dev") })
-	if g.mains, err = g.findMains(src); err != nil {
+	if g.mains, err = g.findMains(context, member); err != nil {
 		return nil, err
 	}
 	if !src.settings.DefinesWeb() {
-		if g.web, err = g.webBinary(src.app); err != nil {
+		if g.web, err = g.webBinary(src); err != nil {
 			return nil, err
 		}
 	}
-	for _, dir := range goDataDirs {
-		if hasData(src, dir) {
-			g.folders = append(g.folders, dir)
-		}
+	g.findData(src, context, member)
+	g.shell = !src.settings.Legacy && g.needsShell(src)
+	if g.shell {
+		g.notes = append(g.notes, "the image has a shell, because a command needs one")
 	}
-	if len(g.folders) > 0 {
-		g.notes = append(g.notes, "copied alongside the binary: "+strings.Join(g.folders, ", "))
-	}
-	return &Recipe{Bases: []Base{{Build: "golang:1-trixie"}}, Notes: g.notes,
-		write: g.write, test: g.writeTest}, nil
+	return w.adopt(&Recipe{Bases: []Base{{Build: goImage}}, Notes: g.notes, write: g.write, test: g.writeTest}), nil
 }
 
 // readGoModules reads go.mod and go.work, and finds the modules of the tree that they use.
@@ -158,8 +158,8 @@ func moduleName(module string) string {
 }
 
 // findMains finds the main packages in the root and in cmd/* of each module. Only if there are none does it search the
-// other top-level folders.
-func (g *goApp) findMains(src source) ([]goMain, error) {
+// other top-level folders. member restricts it to one module of a workspace.
+func (g *goApp) findMains(src source, member string) ([]goMain, error) {
 	var mains []goMain
 	add := func(dir, name string) {
 		taken := slices.ContainsFunc(mains, func(m goMain) bool { return m.name == name })
@@ -175,6 +175,9 @@ func (g *goApp) findMains(src source) ([]goMain, error) {
 		return err
 	}
 	for _, module := range g.modules {
+		if member != "" && module != member {
+			continue
+		}
 		if module == "." {
 			add(".", g.name)
 		} else if g.work {
@@ -187,7 +190,7 @@ func (g *goApp) findMains(src source) ([]goMain, error) {
 		}
 	}
 	if len(mains) == 0 {
-		if err := below("*"); err != nil {
+		if err := below(path.Join(member, "*")); err != nil {
 			return nil, err
 		}
 	}
@@ -217,8 +220,8 @@ func isGoMain(fsys fs.FS, dir string) bool {
 }
 
 // webBinary chooses the binary of the web process. In order of preference, it is the only binary, the root package, or
-// the binary named after the app, after the module, "web" or "server".
-func (g *goApp) webBinary(app cluster.AppName) (string, error) {
+// the binary named after the app, after the module, "web", "server" or "api".
+func (g *goApp) webBinary(src source) (string, error) {
 	if len(g.mains) == 1 || g.mains[0].dir == "." {
 		return g.mains[0].name, nil
 	}
@@ -226,7 +229,11 @@ func (g *goApp) webBinary(app cluster.AppName) (string, error) {
 	for _, m := range g.mains {
 		names = append(names, m.name)
 	}
-	for _, want := range []string{string(app), g.name, "web", "server"} {
+	wanted := []string{string(src.app), g.name, "web", "server"}
+	if !src.settings.Legacy {
+		wanted = append(wanted, "api")
+	}
+	for _, want := range wanted {
 		if slices.Contains(names, want) {
 			return want, nil
 		}
@@ -236,24 +243,8 @@ func (g *goApp) webBinary(app cluster.AppName) (string, error) {
 		WithHint(`add a Procfile with the line "web: ` + names[0] + `"`)
 }
 
-// hasData reports whether dir holds anything but Go source.
-func hasData(fsys fs.FS, dir string) bool {
-	if !detect.IsDir(fsys, dir) {
-		return false
-	}
-	found := false
-	_ = fs.WalkDir(fsys, dir, func(_ string, d fs.DirEntry, err error) error { // an unreadable folder has no data
-		if err == nil && !d.IsDir() && path.Ext(d.Name()) != ".go" {
-			found = true
-			return fs.SkipAll
-		}
-		return nil
-	})
-	return found
-}
-
 func (g *goApp) write(d *dockerfile) {
-	scratch := !g.c && len(d.system.packages)+len(d.system.profiles) == 0
+	scratch := !g.c && !g.shell && len(d.system.packages)+len(d.system.profiles) == 0
 	d.fromWithPackages(d.Base.Build, "build", g.headers...)
 	d.line("WORKDIR /src")
 	// Go finds the zone of TZ in the embedded database, but not in ZONEINFO. That serves apps that set their own GOFLAGS.
@@ -268,6 +259,9 @@ func (g *goApp) write(d *dockerfile) {
 		d.install("go mod download", false, "/go/pkg/mod")
 	}
 	d.line("COPY . .")
+	if d.member != "" && d.command != "" {
+		d.command = "cd ./" + d.member + " && " + d.command
+	}
 	d.runBuildCommand()
 	d.install(g.build(), false, "/go/pkg/mod", "/root/.cache/go-build") // downloads modules that were evicted from the cache
 	if scratch {
@@ -284,9 +278,7 @@ func (g *goApp) write(d *dockerfile) {
 		d.line("ENV PATH=/app/bin:$PATH ZONEINFO=/etc/zoneinfo.zip")
 	}
 	d.line("WORKDIR /app")
-	for _, dir := range g.folders {
-		d.line("COPY --chown=65534:65534 %s/ ./%s/", dir, dir)
-	}
+	g.copyData(d)
 	d.line("USER 65534:65534")
 	var command []string
 	if g.web != "" {

@@ -174,10 +174,12 @@ func javaRelease(src source, build string) Release {
 	}
 	for i := len(javaReleases.lines) - 1; i >= 0; i-- {
 		if n, err := strconv.Atoi(javaReleases.lines[i].version); err == nil && n >= level {
-			return javaReleases.release(i)
+			chosen := javaReleases.release(i)
+			chosen.File = asked.file
+			return chosen
 		}
 	}
-	return Release{Language: javaReleases.language, Version: wanted, Unknown: javaReleases.unknown(asked)}
+	return Release{Language: javaReleases.language, Version: wanted, File: asked.file, Unknown: javaReleases.unknown(asked)}
 }
 
 // javaConstraint finds the requested version in the files of version managers, or else in the build files.

@@ -14,21 +14,27 @@ import (
 
 // nodeApp is the build plan for a Node app.
 type nodeApp struct {
-	src        source
-	tool       nodeTool
-	install    bool     // it has dependencies that are not in the tree
-	wholeTree  bool     // the install reads files of the app
-	workspaces []string // folders of packages below the root
-	registries bool     // the package manager's settings use variables of the app's config
-	develop    bool     // there are devDependencies, which only the build needs
-	build      []string // commands that build the app
-	start      []string // nil if the settings define web, and for sites
-	site       framework
-	serverEnv  string
-	npmEnv     string   // npm's variables, as arguments of ENV
-	libraries  []string // Debian packages of the last stage
-	notes      []string
-	warnings   []string
+	src          source
+	root         source   // of its workspace, or else src
+	member       string   // the directory of src in root, or ""
+	dependencies []string // commands that build other packages of the workspace
+	tool         nodeTool
+	install      bool     // it has dependencies that are not in the tree
+	wholeTree    bool     // the install reads files of the app
+	workspaces   []string // folders of packages below the root
+	registries   bool     // the package manager's settings use variables of the app's config
+	develop      bool     // there are devDependencies, which only the build needs
+	build        []string // commands that build the app
+	start        []string // nil if the settings define web, and for sites
+	site         framework
+	serverEnv    string
+	npmEnv       string   // npm's variables, as arguments of ENV
+	libraries    []string // Debian packages of the last stage
+	notes        []string
+	warnings     []string
+	// buildTools and runTools install further package managers.
+	buildTools, runTools  []string
+	puppeteer, playwright bool
 	// runsStart is set if the web command is the start script, without npm.
 	runsStart bool
 	// needsTool is set if a process calls the package manager, which the image may lack.
@@ -45,6 +51,8 @@ type packageJSON struct {
 	Version         any               `json:"version"`
 	Config          any               `json:"config"`
 	Main            string            `json:"main"`
+	Module          any               `json:"module"`
+	Exports         any               `json:"exports"`
 	PackageManager  string            `json:"packageManager"`
 	Scripts         map[string]string `json:"scripts"`
 	Dependencies    map[string]any    `json:"dependencies"`
@@ -97,8 +105,18 @@ func planNode(src source) (*Recipe, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &nodeApp{src: src, tool: toolOf(src, p)}
-	if err := n.planInstall(p); err != nil {
+	n, root := &nodeApp{src: src, root: src}, p
+	w, err := nodeWorkspace(src, p)
+	if w != nil {
+		root, p, err = n.enter(w)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if n.tool = toolOf(n.root, root); w != nil {
+		n.dependencies = n.buildDependencies(root, p)
+	}
+	if err := n.planInstall(root); err != nil {
 		return nil, err
 	}
 	if err := n.planStart(p); err != nil {
@@ -107,13 +125,17 @@ func planNode(src source) (*Recipe, error) {
 	n.planPrisma(p)
 	n.checkProcesses(p)
 	n.npmEnv, n.needsTool = n.npmVariables(p), n.callsTool(p)
-	bases, release, err := nodeBases(src, p, n.install)
+	n.planRuntime(p)
+	bases, release, err := nodeBases(n.src, p, n.install)
+	if err == nil && release.File == "" {
+		bases, release, err = nodeBases(n.root, root, n.install)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return &Recipe{Bases: bases, Release: release, Notes: n.notes, Warnings: append(n.tool.warnings(src, p), n.warnings...),
+	return w.adopt(&Recipe{Bases: bases, Release: release, Notes: n.notes, Warnings: append(n.tool.warnings(n.root, root), n.warnings...),
 		Site:    n.site.output != "",
-		Bundles: len(n.build) > 0, write: n.write, test: n.writeTest}, nil
+		Bundles: len(n.build) > 0, write: n.write, test: n.writeTest}), nil
 }
 
 func readPackage(src source, name string) (p packageJSON, err error) {
@@ -152,8 +174,8 @@ func (s source) isWorkspace() bool {
 
 // planInstall decides which packages are installed, and which files the install needs.
 func (n *nodeApp) planInstall(p packageJSON) error {
-	all, few := n.src.packages()
-	isWorkspace := n.src.isWorkspace()
+	all, few := n.root.packages()
+	isWorkspace := n.root.isWorkspace()
 	if !isWorkspace {
 		all = nil
 	}
@@ -161,7 +183,7 @@ func (n *nodeApp) planInstall(p packageJSON) error {
 	total := len(p.Dependencies) + len(p.DevDependencies) + len(p.Optional)
 	n.develop = len(p.DevDependencies) > 0
 	for _, dir := range all[:min(len(all), maxPackages)] {
-		member, err := readPackage(n.src, path.Join(dir, "package.json"))
+		member, err := readPackage(n.root, path.Join(dir, "package.json"))
 		if err != nil {
 			return err
 		}
@@ -169,10 +191,10 @@ func (n *nodeApp) planInstall(p packageJSON) error {
 		n.develop = n.develop || len(member.DevDependencies) > 0
 		total += len(member.Dependencies) + len(member.DevDependencies) + len(member.Optional)
 	}
-	vendored := detect.IsDir(n.src, "node_modules")
+	vendored := detect.IsDir(n.root, "node_modules")
 	n.install = (total > 0 || len(all) > 0) && !vendored
 	for _, name := range []string{".npmrc", ".yarnrc.yml", "bunfig.toml"} {
-		n.registries = n.registries || strings.Contains(n.src.text(name), "${")
+		n.registries = n.registries || strings.Contains(n.root.text(name), "${")
 	}
 	switch {
 	case vendored:
@@ -206,9 +228,12 @@ func (n *nodeApp) planBuild(p packageJSON, f framework) {
 	}
 }
 
+// prismaURL sets a variable that prisma.config.ts may demand, although generating does not connect.
+const prismaURL = `DATABASE_URL="${DATABASE_URL:-postgresql://build}" `
+
 // planPrisma generates Prisma's client unless a script does. Since version 7 the install no longer generates it.
 func (n *nodeApp) planPrisma(p packageJSON) {
-	text := n.src.text("package.json") + n.src.lockText(n.tool.lock)
+	text := n.src.text("package.json") + n.root.lockText(n.tool.lock)
 	if n.site.output == "" && (strings.Contains(text, "@prisma/client") || p.has("prisma")) {
 		n.libraries = []string{"ca-certificates", "openssl"} // Prisma chooses its engine by the installed OpenSSL
 	}
@@ -219,8 +244,7 @@ func (n *nodeApp) planPrisma(p packageJSON) {
 	if generates || !schema || !n.install || !p.has("prisma") {
 		return
 	}
-	// prisma.config.ts may demand the variable, but generating does not connect.
-	n.build = slices.Insert(n.build, 0, `DATABASE_URL="${DATABASE_URL:-postgresql://build}" `+n.binary("prisma generate"))
+	n.build = slices.Insert(n.build, 0, prismaURL+n.binary("prisma generate"))
 	n.keepsPackages = false
 }
 
@@ -229,7 +253,7 @@ func (n *nodeApp) binary(command string) string {
 	if n.tool.name == "yarn" { // yarn may create no node_modules
 		return n.tool.run + command
 	}
-	return "PATH=/app/node_modules/.bin:$PATH " + command
+	return "PATH=" + n.binaries() + ":$PATH " + command
 }
 
 // buildCommands returns the commands for the package.json scripts that run between install and start. As on Heroku,

@@ -123,7 +123,7 @@ func (n *nodeApp) checkProcesses(p packageJSON) {
 		}
 	}
 	for _, line := range n.processLines() {
-		if name := p.developmentPackage(line); name != "" && n.install {
+		if name := p.developmentPackage(line); name != "" && n.install && n.member == "" {
 			n.keepsDevelopment = true
 			n.warnings = append(n.warnings, fmt.Sprintf("package.json line %d: keeping all devDependencies because a process "+
 				"needs %s: move it to dependencies for a smaller image", n.src.line("package.json", `"`+name+`":`), name))
@@ -157,7 +157,7 @@ var envValueRE = cluster.Pattern(`^[\w@/.:+ ,=-]*$`)
 
 // npmVariables returns the arguments of ENV for the variables that npm gives to scripts.
 func (n *nodeApp) npmVariables(p packageJSON) string {
-	values := map[string]any{"npm_package_name": p.Name, "npm_package_version": p.Version, "npm_package_json": "/app/package.json"}
+	values := map[string]any{"npm_package_name": p.Name, "npm_package_version": p.Version, "npm_package_json": path.Join("/app", n.member, "package.json")}
 	if n.runsStart {
 		values["npm_lifecycle_event"] = "start"
 	}

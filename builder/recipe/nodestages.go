@@ -1,6 +1,9 @@
 package recipe
 
-import "strings"
+import (
+	"path"
+	"strings"
+)
 
 // unknownOutput marks an output folder that is searched for after the build.
 const unknownOutput = "?"
@@ -13,10 +16,13 @@ const findOutput = `for d in dist build out public _site dist/*/browser dist/*; 
 	`echo 'the build made no index.html in dist, build, out, public or _site: name the folder in paas.toml, [build] static_dir' >&2; exit 1`
 
 func (n *nodeApp) write(d *dockerfile) {
-	apart := n.install && len(n.workspaces) == 0 && n.tool.env != "YARN_ENABLE_GLOBAL_CACHE=0" // node_modules is one folder
-	fromTree := apart && len(n.build) == 0 && !n.wholeTree && n.site.output == ""              // and nothing else comes from the build stage
+	apart := n.install && n.member == "" && len(n.workspaces) == 0 && n.tool.env != "YARN_ENABLE_GLOBAL_CACHE=0" // node_modules is one folder
+	fromTree := apart && len(n.build) == 0 && !n.wholeTree && n.site.output == ""                                // and nothing else comes from the build stage
 	modules, app := "build", "/app"
-	if apart && n.keepsPackages && !n.wholeTree && n.site.output == "" {
+	if n.member != "" {
+		n.buildMember(d, "build")
+		n.finishMember(d)
+	} else if apart && n.keepsPackages && !n.wholeTree && n.site.output == "" {
 		modules, app = "modules", "/out"
 		n.splitStages(d)
 	} else if n.install || len(n.build) > 0 || n.site.output != "" {
@@ -36,14 +42,18 @@ func (n *nodeApp) write(d *dockerfile) {
 	if n.needsTool && n.tool.setup != "" {
 		d.run(n.tool.setup)
 	}
+	for _, install := range n.runTools {
+		d.run(install)
+	}
 	d.run(createAppFolder)
 	d.line("WORKDIR /app")
-	d.line("ENV NODE_ENV=production HOME=/app PATH=/app/node_modules/.bin:$PATH")
+	d.line("ENV NODE_ENV=production HOME=/app PATH=%s:$PATH", n.binaries())
 	if n.serverEnv != "" {
 		d.line("ENV %s", n.serverEnv)
 	}
 	if apart {
 		d.line("COPY --from=%s --chown=1000:1000 /modules ./node_modules", modules)
+		n.installBrowser(d)
 	}
 	switch {
 	case fromTree || !n.install && len(n.build) == 0:
@@ -51,6 +61,10 @@ func (n *nodeApp) write(d *dockerfile) {
 	default:
 		d.line("COPY --from=build --chown=1000:1000 %s ./", app)
 	}
+	if !apart {
+		n.installBrowser(d)
+	}
+	d.enterMember()
 	d.line("ENV %s", n.npmEnv)
 	d.line("USER 1000:1000")
 	d.start(n.start)
@@ -64,6 +78,12 @@ func (n *nodeApp) toolStage(d *dockerfile, name string) {
 	}
 	if n.tool.setup != "" {
 		d.run(n.tool.setup)
+	}
+	for _, install := range n.buildTools {
+		d.run(install)
+	}
+	if n.puppeteer {
+		d.line("ENV PUPPETEER_SKIP_DOWNLOAD=1")
 	}
 	d.line("WORKDIR /app")
 }
@@ -128,7 +148,7 @@ func (n *nodeApp) installStep(d *dockerfile, all, onlyModules bool) {
 	if n.wholeTree {
 		d.line("COPY . .")
 	} else {
-		for _, line := range n.tool.copies(n.src, n.workspaces) {
+		for _, line := range n.tool.copies(n.root, n.workspaces) {
 			d.line("%s", line)
 		}
 	}
@@ -155,9 +175,9 @@ func (n *nodeApp) buildCaches() []string {
 
 // siteStage writes the stage that serves the build's output.
 func (n *nodeApp) siteStage(d *dockerfile) {
-	folder := "/app/" + n.site.output
+	folder := path.Join("/app", n.member) + "/" + n.site.output
 	if n.site.output == unknownOutput {
 		folder = "/site"
 	}
-	d.site(folder, n.src.settings.Manifest.Build.SinglePage(n.site.fallback))
+	d.site(folder, n.src.settings.SinglePage(n.site.fallback))
 }

@@ -15,9 +15,9 @@ var nodeEntries = []string{"server.js", "index.js", "app.js", "server.mjs", "ind
 
 // planStart decides how the app is built, and whether a program or a folder of files is served.
 func (n *nodeApp) planStart(p packageJSON) error {
-	f, known := frameworkOf(n.src, p)
+	f, known := n.framework(p)
 	if n.build = n.buildCommands(p); n.src.buildCommand() != "" {
-		n.build = []string{"PATH=/app/node_modules/.bin:$PATH " + n.src.buildCommand()}
+		n.build = []string{"PATH=" + n.binaries() + ":$PATH " + n.src.buildCommand()}
 	}
 	script := strings.TrimSpace(p.Scripts["start"])
 	commands := p.commandsOf(script)
@@ -32,6 +32,8 @@ func (n *nodeApp) planStart(p packageJSON) error {
 				Because("it is set as static_dir in paas.toml, and package.json has no build script to create it")
 		}
 		f.output, f.fallback = folder, f.fallback || !known
+	case n.onlyExports(p, f, script):
+		f.output = cmp.Or(f.output, unknownOutput)
 	case script != "" && !development && !files:
 		if f.start == nextStandalone && strings.HasPrefix(script, "next start") {
 			script = f.start
@@ -40,14 +42,16 @@ func (n *nodeApp) planStart(p packageJSON) error {
 	case development && parts.beside != "":
 		n.start, f.output, f.build, n.runsStart = detect.Argv(withoutWatcher(parts.beside, entry)), "", "", true
 	case known && f.start != "" && f.output == "":
-		if f.foreign != "" {
-			return foreignAdapter(f.foreign)
+		if err := n.checkServerBuild(p, f); err != nil {
+			return err
 		}
 		n.start = detect.Argv(f.start)
 	case files:
 		f = f.servedBy(commands[len(commands)-1])
 	case known || development && !(p.hasServer() && entry != ""):
 		f.output = cmp.Or(f.output, unknownOutput)
+	case n.bunEntry(p) != "":
+		n.start = []string{"bun", n.bunEntry(p)}
 	case entry != "":
 		n.start = []string{"node", entry}
 	case len(n.build) == 0:
@@ -69,6 +73,23 @@ func (n *nodeApp) planStart(p packageJSON) error {
 	return n.planOutput(f)
 }
 
+// framework is frameworkOf for the app. In a workspace, the standalone server of Next.js is in another place.
+func (n *nodeApp) framework(p packageJSON) (framework, bool) {
+	f, known := frameworkOf(n.src, p)
+	if n.member != "" && f.start == nextStandalone {
+		f.start, f.finish = "next start", ""
+	}
+	return f, known
+}
+
+// onlyExports reports whether the build makes a static site, whatever the start script says.
+func (n *nodeApp) onlyExports(p packageJSON, f framework, script string) bool {
+	if s := n.src.settings; s.Legacy || f.dependency == "next" {
+		return !s.Legacy && f.output != "" && strings.HasPrefix(script, "next start")
+	}
+	return n.src.settings.Platform.Output != "" && len(n.build) > 0 && !p.hasServer() && (f.name == "" || f.output != "")
+}
+
 // checkPrestart warns if the prestart script does not run.
 func (n *nodeApp) checkPrestart(p packageJSON) {
 	if p.Scripts["prestart"] != "" && !n.runsStart && !n.src.settings.DefinesWeb() && !slices.Equal(n.start, []string{"npm", "start"}) {
@@ -86,6 +107,9 @@ func (p packageJSON) onlyServesFiles(commands []string) bool {
 
 // planOutput records whether the build's output is a server or a static site.
 func (n *nodeApp) planOutput(f framework) error {
+	if s := n.src.settings; f.output != "" && s.Manifest.Build.StaticDir == "" && f.dependency != "next" && f.dependency != "nuxt" {
+		f.output = cmp.Or(strings.TrimSuffix(s.Platform.Output, "."), f.output) // those two write elsewhere on that platform
+	}
 	where := "the directory " + f.output
 	switch {
 	case f.output == "":
@@ -133,6 +157,20 @@ func checkMain(main string) string {
 		`: correct "main" in package.json, or add a start script' >&2; exit 1; }; }`
 }
 
+// checkServerBuild fails if a framework is not set up to build a server for Node. TanStack Start came with Nitro before 1.132.
+func (n *nodeApp) checkServerBuild(p packageJSON, f framework) error {
+	const tanStack = "@tanstack/react-start"
+	version, _ := p.Dependencies[tanStack].(string)
+	switch {
+	case f.foreign != "":
+		return foreignAdapter(f.foreign)
+	case f.dependency != tanStack || n.src.settings.Legacy || inRange(version, "< 1.132") || strings.Contains(n.src.text("package.json"), "nitro"):
+		return nil
+	}
+	return detect.Failed("package.json", "TanStack Start builds no server for Node without Nitro").
+		WithHint("run: npm install nitro\nadd nitro() from nitro/vite to the plugins in vite.config.ts, commit and push again")
+}
+
 // foreignAdapter returns the error for a SvelteKit app that is built for another platform.
 func foreignAdapter(name string) error {
 	return detect.Failed("svelte.config.js", "the SvelteKit adapter %s builds no server for Node", name).
@@ -143,7 +181,7 @@ func foreignAdapter(name string) error {
 func (n *nodeApp) noStart() error {
 	e := detect.FailedAt("package.json", max(1, n.src.line("package.json", `"scripts"`)), "no start command found").
 		Because("it has no start script or main file, and no server.js, index.js or app.js was found")
-	if len(n.workspaces) > 0 {
+	if len(n.workspaces) > 0 && n.member == "" {
 		return e.WithHint("set the app directory: paas apps update --folder " + n.workspaces[0] +
 			"\nor start it from the root: add \"start\": \"npm start -w " + path.Base(n.workspaces[0]) +
 			"\" to the scripts in package.json")

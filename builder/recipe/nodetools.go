@@ -68,6 +68,9 @@ func oldYarn() nodeTool {
 // newYarn returns yarn 2 or later. Without a .pnp.cjs in the tree it creates node_modules, which works with every
 // program. Only "install" checks the lock file.
 func newYarn(version string, pnp bool) nodeTool {
+	if version == "2.4.3" { // that release was never published as this package
+		version = "2.4.2"
+	}
 	t := nodeTool{name: "yarn", lock: "yarn.lock", setup: "npm install -g --force @yarnpkg/cli-dist@" + version,
 		env:   "YARN_NODE_LINKER=node-modules",
 		files: []string{".yarnrc.ym[l]", ".npmr[c]"}, cache: "/root/.yarn/berry/cache", run: "yarn run ", add: "yarn add --dev ",
@@ -85,7 +88,7 @@ func newYarn(version string, pnp bool) nodeTool {
 
 // bunTool returns Bun. It is installed in addition to Node, which the programs of many packages need.
 func bunTool(lock string) nodeTool {
-	return nodeTool{name: "bun", lock: lock, setup: "npm install -g bun@1", files: []string{".npmr[c]", "bunfig.tom[l]"},
+	return nodeTool{name: "bun", lock: lock, setup: installBun, files: []string{".npmr[c]", "bunfig.tom[l]"},
 		cache: "/root/.bun/install/cache", run: "bun run ", add: "bun add --dev ",
 		install: "bun install --frozen-lockfile", installProd: "bun install --frozen-lockfile --production",
 		prune: "rm -rf node_modules && bun install --frozen-lockfile --production --ignore-scripts"}

@@ -36,10 +36,9 @@ func nodeFile(src source, p packageJSON) constraint {
 			return src.constraint(nodeRange(text), name, text)
 		}
 	}
-	for line := range strings.Lines(src.text(".tool-versions")) {
-		if f := strings.Fields(line); len(f) > 1 && (f[0] == "nodejs" || f[0] == "node") {
-			return src.constraint(nodeRange(f[1]), ".tool-versions", line)
-		}
+	if c := src.toolVersion("node"); c.text != "" {
+		c.text = nodeRange(c.text)
+		return c
 	}
 	return src.constraint(nodeRange(p.Volta.Node), "package.json", `"volta"`)
 }

@@ -7,18 +7,20 @@ import (
 
 	"paas/builder/detect"
 	"paas/builder/tomlfile"
+	"paas/cluster"
 )
 
 // pythonApp is the build plan for a Python app.
 type pythonApp struct {
-	project   pyproject
-	tool      pythonTool
-	libraries []string // system libraries that the app needs at run time
-	static    bool     // run Django's collectstatic
-	web       []string // nil if the settings define web
-	servers   []string // packages that the app's commands run
-	notes     []string
-	warnings  []string
+	project    pyproject
+	tool       pythonTool
+	libraries  []string // system libraries that the app needs at run time
+	static     bool     // run Django's collectstatic
+	web        []string // nil if the settings define web
+	servers    []string // packages that the app's commands run
+	playwright bool
+	notes      []string
+	warnings   []string
 }
 
 func planPython(src source) (*Recipe, error) {
@@ -26,6 +28,10 @@ func planPython(src source) (*Recipe, error) {
 	packages, err := p.planInstall(src)
 	if err != nil {
 		return nil, err
+	}
+	w := src.findWorkspace(uvMemberPatterns)
+	if w != nil {
+		p.tool = p.project.uvMember(w)
 	}
 	packages = pythonCommentRE().ReplaceAllString(packages+src.includedRequirements(), "")
 	locked := src.lockedPackages()
@@ -42,13 +48,25 @@ func planPython(src source) (*Recipe, error) {
 	if p.tool.install == "" {
 		p.notes = append(p.notes, "no dependencies to install")
 	}
+	if p.playwright = !src.settings.Legacy && p.tool.install != "" && p.usesPlaywright(src); p.playwright {
+		p.notes = append(p.notes, playwrightNote)
+	}
 	chosen, err := pythonVersion(src, p.project)
+	if w != nil && detect.Exists(w.root, ".python-version") {
+		chosen, err = pythonVersion(w.root, p.project)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return &Recipe{Bases: pythonBases(chosen, p.tool.install != ""),
+	return w.adopt(&Recipe{Bases: pythonBases(chosen, p.tool.install != ""),
 		Release: chosen, Notes: p.notes, Warnings: append(p.tool.unchecked.warnings(src), p.warnings...),
-		write: p.write, test: p.writeTest}, nil
+		write: p.write, test: p.writeTest}), nil
+}
+
+var playwrightRE = cluster.Pattern(`(?im)^playwright\b`)
+
+func (p *pythonApp) usesPlaywright(src source) bool {
+	return playwrightRE().MatchString(src.text("requirements.txt") + "\n" + strings.Join(p.project.Project.Dependencies, "\n"))
 }
 
 // pythonBases returns the images of a release and its fallbacks. Unless the app requires one release, the last are
@@ -68,10 +86,14 @@ func pythonVersion(src source, project pyproject) (Release, error) {
 		if err != nil {
 			return Release{}, err
 		}
-		if text := strings.Trim(strings.TrimPrefix(strings.ToLower(detect.FirstWord(data)), "c"), " -"); text != "" {
+		if text := strings.Trim(strings.TrimPrefix(strings.ToLower(detect.FirstWord(data)), "c"), " -"); text != "" && text != "latest" {
 			return pythonReleases.choose(src.constraint(strings.Trim(strings.TrimPrefix(text, "python"), " -"), name,
 				detect.FirstWord(data)))
 		}
+	}
+	if c := src.toolVersion("python"); !src.settings.Legacy && versionRE().MatchString(c.text) {
+		c.text = versionRE().FindString(c.text)
+		return pythonReleases.choose(c)
 	}
 	if project.Project.RequiresPython != "" {
 		return pythonReleases.choose(src.constraint(project.Project.RequiresPython, "pyproject.toml", "requires-python"))
@@ -106,12 +128,16 @@ func (p *pythonApp) write(d *dockerfile) {
 		d.line("COPY --from=build /venv /venv")
 		d.line("ENV PATH=/venv/bin:$PATH")
 	}
+	if p.playwright {
+		d.installPlaywrightBrowser()
+	}
 	d.line("ENV PYTHONUNBUFFERED=1 HOME=/app")
 	if p.static || d.command != "" {
 		d.line("COPY --from=build --chown=1000:1000 /app ./")
 	} else {
 		d.line("COPY --chown=1000:1000 . .")
 	}
+	d.enterMember()
 	d.line("USER 1000:1000")
 	d.start(p.web)
 }
@@ -151,6 +177,7 @@ func (p *pythonApp) buildStage(d *dockerfile) {
 	if !copied && (p.static || d.command != "") {
 		d.line("COPY . .")
 	}
+	d.enterMember()
 	if d.runBuildCommand(); p.static {
 		// Loading the settings needs a secret key, and the real key may not be set yet.
 		d.runWithConfig(`test -n "$DISABLE_COLLECTSTATIC" || SECRET_KEY="${SECRET_KEY:-only-for-the-build}" python manage.py collectstatic --noinput`)

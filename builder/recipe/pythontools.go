@@ -49,8 +49,11 @@ type pyproject struct {
 			Dependencies map[string]any `toml:"dependencies"`
 		} `toml:"poetry"`
 		UV struct {
-			Workspace map[string]any `toml:"workspace"`
-			Sources   map[string]any `toml:"sources"`
+			Workspace struct {
+				Members []string `toml:"members"`
+				Exclude []string `toml:"exclude"`
+			} `toml:"workspace"`
+			Sources map[string]any `toml:"sources"`
 		} `toml:"uv"`
 	} `toml:"tool"`
 }
@@ -128,6 +131,27 @@ func (p pyproject) uv() pythonTool {
 	if p.isPackage() {
 		t.project = "/uv/bin/uv sync --locked --no-default-groups --no-editable"
 	}
+	return t
+}
+
+// uvMemberPatterns returns the patterns of the packages in a uv workspace.
+func uvMemberPatterns(root readText) []string {
+	var project pyproject
+	_ = tomlfile.Decode(root("pyproject.toml"), &project) // a file that is not valid has no members
+	patterns := project.Tool.UV.Workspace.Members
+	for _, pattern := range project.Tool.UV.Workspace.Exclude {
+		patterns = append(patterns, "!"+pattern)
+	}
+	return patterns
+}
+
+// uvMember installs one package of a workspace, with those that it depends on.
+func (p pyproject) uvMember(w *workspace) pythonTool {
+	t, sync := p.uv(), "/uv/bin/uv sync --project "+w.member
+	if detect.Exists(w.root, "uv.lock") {
+		sync += " --locked"
+	}
+	t.files, t.project, t.install, t.develop = nil, "", sync+" --no-default-groups --no-editable", sync+" --all-extras"
 	return t
 }
 

@@ -27,8 +27,11 @@ type Recipe struct {
 	// Site is set if the image serves the build's output and runs no program of the app. Its last stage is based on
 	// Options.SiteServer.
 	Site bool
+	// Context is the directory of the repository that the build gets, if that is a workspace above the app's folder.
+	Context string
 
 	system  system
+	member  string // the app's directory in a workspace, or ""
 	command string // see buildCommand
 	write   func(*dockerfile)
 	test    func(*dockerfile) // writes the image with the tools and dependencies for tests
@@ -73,7 +76,7 @@ var plans = map[detect.Method]func(source) (*Recipe, error){
 	detect.MethodDeno: planDeno, detect.MethodDotnet: planDotnet, detect.MethodElixir: planElixir, detect.MethodGo: planGo,
 	detect.MethodJava: planJava,
 	detect.MethodNode: planNode, detect.MethodPHP: planPHP, detect.MethodPython: planPython, detect.MethodRuby: planRuby,
-	detect.MethodRust: planRust,
+	detect.MethodRust: planRust, detect.MethodSite: planSite,
 }
 
 // For plans a tree that has no Dockerfile of its own.
@@ -91,6 +94,9 @@ func For(fsys fs.FS, s detect.Settings, app cluster.AppName, method detect.Metho
 	r, err := plan(src)
 	if err != nil {
 		return nil, err
+	}
+	if r.Context != "" {
+		system.dir = r.member
 	}
 	r.system, r.Warnings = system, slices.Concat(r.Warnings, warnings, developmentServers(s))
 	r.command = src.buildCommand()
@@ -112,15 +118,15 @@ func developmentServers(s detect.Settings) (warnings []string) {
 }
 
 // Site returns the Dockerfile for a static site in a folder of the context.
-func Site(folder string, b detect.BuildSettings, o Options) string {
+func Site(folder string, s detect.Settings, o Options) string {
 	d := &dockerfile{Options: o}
-	d.files(folder, b.SinglePage(false))
+	d.files(folder, s.SinglePage(false))
 	return d.text.String()
 }
 
 // Dockerfile returns the Dockerfile's text.
 func (r *Recipe) Dockerfile(o Options) string {
-	d := &dockerfile{Options: o, system: r.system, command: r.command}
+	d := &dockerfile{Options: o, system: r.system, command: r.command, member: r.member}
 	r.write(d)
 	return d.text.String()
 }

@@ -14,20 +14,22 @@ import (
 
 // rubyApp is the build plan for a Ruby app.
 type rubyApp struct {
-	release   Release
-	version   string // the image's tag: the release, or the exact version that the Gemfile requires
-	gems      gems
-	locked    bool
-	wholeTree bool // the install reads more than Gemfile and lock
-	vendored  bool // the gems are in the tree
-	rails     bool
-	assets    *assets
-	node      string   // the Node image, if gems call Node at run time too
-	site      string   // the folder that Jekyll makes, "" if a program serves
-	build     []string // commands after the install
-	start     []string
-	notes     []string
-	warnings  []string
+	release     Release
+	version     string // the image's tag: the release, or the exact version that the Gemfile requires
+	gems        gems
+	locked      bool
+	wholeTree   bool // the install reads more than Gemfile and lock
+	vendored    bool // the gems are in the tree
+	foreignLock bool // it has no platform for Linux
+	unbundled   bool // a command may use gems without Bundler
+	rails       bool
+	assets      *assets
+	node        string   // the Node image, if gems call Node at run time too
+	site        string   // the folder that Jekyll makes, "" if a program serves
+	build       []string // commands after the install
+	start       []string
+	notes       []string
+	warnings    []string
 }
 
 // gems maps the names of an app's gems to their versions. Without a lock file the versions are "".
@@ -75,6 +77,9 @@ func planRuby(src source) (*Recipe, error) {
 	if r.assets, err = planAssets(src, "."); err != nil {
 		return nil, err
 	}
+	r.unbundled = !src.settings.Legacy && slices.ContainsFunc(src.settings.Commands(), func(line string) bool {
+		return line != "" && !strings.HasPrefix(line, "bundle ")
+	})
 	r.planNode()
 	r.planBuild(src)
 	if !src.settings.DefinesWeb() && r.site == "" {
@@ -96,7 +101,9 @@ func planRuby(src source) (*Recipe, error) {
 	return recipe, nil
 }
 
-// readGems reads the lock file, which must support Linux, or else the Gemfile.
+const lockForLinux = "bundle lock --add-platform x86_64-linux aarch64-linux"
+
+// readGems reads the lock file, or else the Gemfile.
 func (r *rubyApp) readGems(src source, gemfile string) error {
 	r.gems = gems{}
 	lock, err := src.lockFile("Gemfile.lock")
@@ -115,9 +122,9 @@ func (r *rubyApp) readGems(src source, gemfile string) error {
 	}
 	platforms := firstMatch(gemPlatformRE(), lock)
 	if platforms != "" && !strings.Contains(platforms, "linux") && !strings.Contains(platforms, "  ruby\n") {
-		return detect.FailedAt("Gemfile.lock", lineOf([]byte(lock), "PLATFORMS"),
-			"the gems are not locked for Linux, only for %s", strings.Join(strings.Fields(platforms), ", ")).
-			WithHint("bundle lock --add-platform x86_64-linux aarch64-linux\ncommit Gemfile.lock, and push again")
+		r.foreignLock, r.wholeTree = true, true // a later COPY would bring the old file back
+		r.warnings = append(r.warnings, fmt.Sprintf("Gemfile.lock is only for %s, so each build installs all gems again; to cache them: %s",
+			strings.Join(strings.Fields(platforms), ", "), lockForLinux))
 	}
 	return nil
 }
@@ -250,6 +257,9 @@ func (r *rubyApp) write(d *dockerfile) {
 	if r.rails {
 		d.line("ENV RAILS_LOG_TO_STDOUT=1 RAILS_SERVE_STATIC_FILES=1")
 	}
+	if r.unbundled { // the last colon keeps Ruby's own gems
+		d.line("ENV GEM_PATH=%s: PATH=$PATH:%[1]s/bin", "/usr/local/bundle/ruby/"+r.release.Version+".0")
+	}
 	d.line("COPY --from=build /usr/local/bundle /usr/local/bundle")
 	d.line("COPY --from=build --chown=1000:1000 /app ./")
 	d.line("USER 1000:1000")
@@ -321,6 +331,9 @@ func (r *rubyApp) installGems(d *dockerfile) {
 		if r.vendored {
 			d.line("COPY vendor/cache/ ./vendor/cache/")
 		}
+	}
+	if r.foreignLock {
+		d.install("BUNDLE_DEPLOYMENT=false "+lockForLinux, false)
 	}
 	d.install("bundle install && rm -rf /usr/local/bundle/ruby/*/cache", false)
 }

@@ -61,9 +61,6 @@ func TestRubyDockerfiles(t *testing.T) {
 func TestRubyRefusals(t *testing.T) {
 	refusals(t, map[string]refused{
 		"ruby without start": {map[string]string{"Gemfile": ""}, []string{"no start command found", "config.ru", "Procfile"}},
-		"ruby for a Mac alone": {map[string]string{"Gemfile": "", "config.ru": "",
-			"Gemfile.lock": "GEM\n  specs:\n    rack (3.1)\n\nPLATFORMS\n  arm64-darwin-24\n\nDEPENDENCIES\n"},
-			[]string{"Gemfile.lock line 5", "arm64-darwin-24", "bundle lock --add-platform x86_64-linux"}},
 		"ruby 1": {map[string]string{"Gemfile": "source 'x'\nruby '~> 1.9'\n", "config.ru": ""},
 			[]string{"Gemfile line 2", "~> 1.9", "3.4"}},
 	})

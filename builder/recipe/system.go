@@ -2,6 +2,7 @@ package recipe
 
 import (
 	"io/fs"
+	"path"
 	"slices"
 	"strings"
 
@@ -17,6 +18,7 @@ type system struct {
 	packages []string // from the Aptfile and paas.toml; installed for the build and for the app
 	optional []string // those of packages that only the Aptfile has
 	profiles []string // .profile and .profile.d, where they exist
+	dir      string   // has them in the context
 }
 
 // readSystem reads the app's system packages and profile scripts.
@@ -42,13 +44,19 @@ func readSystem(src source) (s system, warnings []string, err error) {
 
 // excludes reports whether .dockerignore keeps a file out of the build context. An invalid .dockerignore is reported
 // when the context is listed.
-func (s source) excludes(file string) bool {
-	patterns, err := ignorefile.ReadAll(strings.NewReader(s.text(".dockerignore")))
-	if err != nil {
-		return false
+func (s source) excludes(file string) bool { return s.ignored()(file) }
+
+// ignored returns excludes for many files.
+func (s source) ignored() func(file string) bool {
+	patterns, unread := ignorefile.ReadAll(strings.NewReader(s.text(".dockerignore")))
+	matcher, invalid := patternmatcher.New(patterns)
+	return func(file string) bool {
+		if unread != nil || invalid != nil {
+			return false
+		}
+		excluded, err := matcher.MatchesOrParentMatches(file)
+		return err == nil && excluded
 	}
-	excluded, err := patternmatcher.MatchesOrParentMatches(file, patterns)
-	return err == nil && excluded
 }
 
 // excludedWarning returns the warning about a file that would apply if .dockerignore did not exclude it.
@@ -119,7 +127,7 @@ func (d *dockerfile) loadProfiles() bool {
 	d.run(`printf '%s\n' '#!/bin/bash' 'for f in /app/.profile.d/*.sh /app/.profile; do [ ! -f "$f" ] || . "$f"; done' 'exec "$@"'` +
 		" \\\n    >" + detect.ProfileEntrypoint + " && chmod 755 " + detect.ProfileEntrypoint)
 	for _, name := range d.system.profiles {
-		d.line("COPY %s /app/%[1]s", name)
+		d.line("COPY %s /app/%s", path.Join(d.system.dir, name), name)
 	}
 	d.line("ENTRYPOINT %s", jsonArray([]string{detect.ProfileEntrypoint}))
 	return true

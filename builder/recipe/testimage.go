@@ -11,8 +11,9 @@ import (
 // has no compilers or development dependencies. The test image has the whole source and runs as root. Its dependencies
 // are in its layers, because a container has no cache mounts.
 func (r *Recipe) TestDockerfile(o Options) string {
-	d := &dockerfile{Options: o, system: r.system}
+	d := &dockerfile{Options: o, system: r.system, member: r.member}
 	r.test(d)
+	d.enterMember()
 	if !d.loadProfiles() {
 		d.line("ENTRYPOINT []")
 	}
@@ -27,6 +28,13 @@ func (d *dockerfile) installOptional(packages []string) {
 }
 
 func (n *nodeApp) writeTest(d *dockerfile) {
+	if n.member != "" {
+		n.buildMember(d, "test")
+		d.installOptional(n.libraries)
+		d.line("ENV NODE_ENV=test")
+		d.line("WORKDIR /app")
+		return
+	}
 	n.toolStage(d, "test")
 	if n.install {
 		n.installStep(d, true, false)

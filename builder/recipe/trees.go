@@ -103,18 +103,6 @@ func firstMatch(pattern *regexp.Regexp, text string) string {
 // skippedFolderRE matches folders of dependencies and build output.
 var skippedFolderRE = cluster.Pattern(`^(node_modules|vendor|deps|target|build|bin|obj)$`)
 
-// toolVersion returns a tool's version from .tool-versions, the file of asdf and mise.
-func (s source) toolVersion(tool string) constraint {
-	const name = ".tool-versions"
-	text := s.text(name)
-	for line := range strings.Lines(text) {
-		if f := strings.Fields(line); len(f) > 1 && f[0] == tool {
-			return constraint{f[1], name, lineOf([]byte(text), line)}
-		}
-	}
-	return constraint{}
-}
-
 // line returns the number of the first line of a small file that holds text; 0 if none does.
 func (s source) line(name, text string) int { return lineOf([]byte(s.text(name)), text) }
 

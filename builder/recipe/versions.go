@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,6 +19,8 @@ type Release struct {
 	Version  string // as in image tags: "24" or "3.14"
 	// Ends is the last month with security fixes, as 2006-01; "" if it is not known.
 	Ends string
+	// File has chosen the version; "" for the default.
+	File string
 	// Next is the recommended version to upgrade to.
 	Next string
 	// Unknown is set for a version that is newer than all known releases. It is the error to return if no image has
@@ -25,6 +28,16 @@ type Release struct {
 	Unknown *cluster.Error
 
 	alternatives []string // the other versions that the app allows, best first
+}
+
+// Describe returns a line with the version and the reason for it, or "" for the zero Release.
+func (r Release) Describe() string {
+	if r.Version == "" {
+		return ""
+	}
+	how := map[string]string{"Node": "engines.node in package.json", "Python": ".python-version", "Ruby": ".ruby-version",
+		"PHP": "require.php in composer.json", ".NET": "TargetFramework"}[r.Language]
+	return fmt.Sprintf("%s %s (%s)", r.Language, r.Version, cmp.Or(r.File, "the default; choose a version with "+cmp.Or(how, ".tool-versions")))
 }
 
 // Ended returns a warning if the release no longer gets security fixes. It returns "" if it still does, or if that is
@@ -97,6 +110,7 @@ type constraint struct {
 func (r releases) choose(constraints ...constraint) (Release, error) {
 	var all []*semver.Constraints
 	var ends []*semver.Version
+	file := ""
 	for _, w := range constraints {
 		if w.text = strings.TrimSpace(w.text); w.text == "" {
 			continue
@@ -105,16 +119,18 @@ func (r releases) choose(constraints ...constraint) (Release, error) {
 		if err != nil {
 			return Release{}, r.unknown(w)
 		}
+		file = cmp.Or(file, w.file)
 		all, ends = append(all, c), append(ends, versionsIn(w.text)...)
 		if !r.any(all, ends) {
 			if newer := r.newer(all, ends); newer != "" {
-				return Release{Language: r.language, Version: newer, Unknown: r.unknown(w)}, nil
+				return Release{Language: r.language, Version: newer, File: w.file, Unknown: r.unknown(w)}, nil
 			}
 			return Release{}, r.unknown(w)
 		}
 	}
 	i := slices.IndexFunc(r.lines, func(l line) bool { return l.fits(all, ends) })
 	chosen := r.release(i)
+	chosen.File = file
 	for _, l := range r.lines[i+1:] {
 		if l.fits(all, ends) {
 			chosen.alternatives = append(chosen.alternatives, l.version)

@@ -92,8 +92,12 @@ func Root() []Key {
 
 // Methods returns the values of build.method.
 func Methods() []string {
-	return strings.Fields("auto dockerfile static image buildpacks go node python ruby php java rust dotnet elixir deno")
+	return strings.Fields("auto dockerfile static image buildpacks go node python ruby php java rust dotnet elixir deno site")
 }
+
+// LatestDetection is the version of the detection that new apps get. A change of the rules that could alter a working app
+// needs a new version.
+const LatestDetection = 2
 
 // Build returns the keys of [build].
 func Build() []Key {
@@ -102,6 +106,8 @@ func Build() []Key {
 			Doc: "The app's directory in a monorepo. All other settings except app go into the paas.toml there."},
 		{Name: "method", Field: "Method", Type: String, Example: `"dockerfile"`, Default: "auto", Values: Methods(),
 			Noun: "build method", Doc: "The build method."},
+		{Name: "detection", Field: "Detection", Type: Integer, Example: "2", Default: "that of the current release, or 2",
+			Min: 1, Max: LatestDetection, Doc: "The version of the rules that detect how to build the app."},
 		{Name: "dockerfile", Field: "Dockerfile", Type: String, Example: `"docker/Dockerfile"`, Default: "Dockerfile",
 			Doc: "The path of the Dockerfile."},
 		{Name: "target", Field: "Target", Type: String, Example: `"production"`,

@@ -9,11 +9,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
-	"paas/builder/detect"
+	"paas/builder/plan"
 	"paas/builder/recipe"
 	"paas/builder/source"
 	"paas/cli/command"
@@ -50,21 +51,22 @@ func explainBuild(ctx context.Context, in *command.Invocation) error {
 	if err := copySource(ctx, dir, source); err != nil {
 		return err
 	}
-	e, err := explain(os.DirFS(source))
-	if err != nil {
+	p, err := explain(in, os.DirFS(source))
+	switch {
+	case err != nil, p.Recipe == nil && in.Bool("explain"):
 		return err
+	case p.Recipe == nil:
+		return cluster.Conflict("dockerfile", "no Dockerfile was written").Because("%s", p.Found.Headline())
 	}
-	for _, note := range e.notes {
-		in.Out.Notef("%s\n", note)
-	}
+	text := p.Recipe.Dockerfile(recipe.Options{Base: p.Recipe.Bases[0], Config: true})
 	if in.Bool("explain") {
-		in.Out.Printf("%s", e.dockerfile)
+		in.Out.Printf("%s", text)
 		return nil
 	}
-	if e.dockerfile == "" {
-		return cluster.Conflict("dockerfile", "no Dockerfile was written").Because("%s", e.notes[0])
+	if p.Recipe.Context != "" {
+		in.Out.Warnf("this Dockerfile builds the workspace; to use it, make %q the app's directory", p.Recipe.Context)
 	}
-	return saveDockerfile(in, filepath.Join(dir, filepath.FromSlash(e.folder), "Dockerfile"), e.dockerfile)
+	return saveDockerfile(in, filepath.Join(dir, filepath.FromSlash(cmp.Or(p.Recipe.Context, p.Settings.Place.Folder)), "Dockerfile"), text)
 }
 
 // copySource copies the files that a deploy of dir would send, so that ignored files do not affect detection.
@@ -84,47 +86,20 @@ func copySource(ctx context.Context, dir, to string) error {
 	return err
 }
 
-// explanation describes how a source tree is built.
-type explanation struct {
-	notes      []string
-	folder     string // the app's directory in the tree
-	dockerfile string // "" if none is written
-}
-
-func explain(tree fs.FS) (*explanation, error) {
-	folder, err := detect.Folder(tree, "")
-	if err != nil {
-		return nil, err
+// explain prints all that a first push of a tree would decide.
+func explain(in *command.Invocation, tree fs.FS) (*plan.Plan, error) {
+	p, err := plan.Tree(tree, "", cluster.BuildSettings{})
+	lines := slices.Concat(p.Notes, p.Warnings)
+	if err == nil {
+		lines = slices.Insert(lines, 0, p.Found.Headline())
 	}
-	if tree, err = fs.Sub(tree, folder); err != nil {
-		return nil, fmt.Errorf("inspect directory %s: %w", folder, err)
+	if p.Recipe != nil && p.Recipe.Release.Ended(time.Now()) != "" {
+		lines = append(lines, p.Recipe.Release.Ended(time.Now()))
 	}
-	settings, err := detect.Read(tree)
-	if err != nil {
-		return nil, err
+	for _, line := range lines {
+		in.Out.Notef("%s\n", line)
 	}
-	found, rival, err := recipe.Choose(tree, settings, "app")
-	if err != nil {
-		return nil, err
-	}
-	e := &explanation{notes: []string{found.Headline()}, folder: folder}
-	if rival != "" {
-		e.notes = append(e.notes, rival)
-	}
-	switch found.Method {
-	case detect.MethodDockerfile, detect.MethodImage, detect.MethodStatic, detect.MethodBuildpacks:
-		return e, nil
-	}
-	r, err := recipe.For(tree, settings, "app", found.Method)
-	if err != nil {
-		return nil, err
-	}
-	e.notes = append(append(e.notes, r.Notes...), r.Warnings...)
-	if ended := r.Release.Ended(time.Now()); ended != "" {
-		e.notes = append(e.notes, ended)
-	}
-	e.dockerfile = r.Dockerfile(recipe.Options{Base: r.Bases[0], Config: true})
-	return e, nil
+	return p, err
 }
 
 // saveDockerfile writes a new file. It never overwrites.

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"paas/builder"
+	"paas/builder/schema"
 	"paas/cluster"
 	"paas/identity"
 	"paas/scripts/fixture"
@@ -50,7 +51,7 @@ func testApps(t *testing.T, apps map[string]app) {
 			began := time.Now()
 			result, err := b.Build(t.Context(),
 				builder.Request{App: cluster.AppName(fmt.Sprintf("shop-%d", len(results.rows))), Dir: dir,
-					Config: a.redacted(), Log: &log})
+					Config: a.redacted(), Log: &log, Detection: schema.LatestDetection})
 			t.Logf("built in %v\n%s", time.Since(began).Round(time.Second), log.String())
 			if err != nil {
 				t.Fatal(err)

@@ -22,31 +22,24 @@ var results struct {
 	rows []string
 }
 
-var (
-	commandRE = regexp.MustCompile(`(?m)^ *CMD (\[.*\])$`)
-	baseRE    = regexp.MustCompile(`(?m)^ *FROM (\S+)`)
-)
+var commandRE = regexp.MustCompile(`(?m)^ *web runs: (.*)$`)
 
 // note adds a row: the app, how its kind was detected, its base image, and its command.
 func note(test, limit string, result *builder.Result, log string) {
 	language, name, _ := strings.Cut(strings.TrimPrefix(test, "TestDocker"), "/")
-	words := strings.NewReplacer(`["/bin/sh", "-c", "exec `, "", `["/bin/sh", "-c", "`, "", `["`, "", `", "`, " ", `"]`,
-		"", `\"`, `"`)
 	runs, web := "the command of its image", result.Processes[cluster.ProcessWeb].Command
 	if m := commandRE.FindAllStringSubmatch(log, -1); len(web) > 0 {
 		runs = "`" + strings.TrimPrefix(strings.Join(web, " "), "/bin/sh -c exec ") + "`"
 	} else if m != nil {
-		runs = "`" + words.Replace(m[len(m)-1][1]) + "`"
-	} else if strings.Contains(log, "/static:") {
+		runs = "`" + m[len(m)-1][1] + "`"
+	} else if strings.Contains(log, "/static:") || strings.Contains(log, "static site") {
 		runs = "static site"
 	}
 	if limit != "" {
 		runs += " (**" + limit + "**)"
 	}
 	base := ""
-	if m := baseRE.FindStringSubmatch(log); m != nil {
-		base = "`" + m[1] + "`"
-	} else if len(result.Bases) > 0 {
+	if len(result.Bases) > 0 {
 		base = "`" + result.Bases[0].Name + "`"
 	}
 	row := "| " + strings.Join([]string{language, strings.ReplaceAll(name, "_", " "), "`" + result.Reason + "`", base,

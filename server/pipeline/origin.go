@@ -34,6 +34,9 @@ func (p Pipeline) originOf(app *cluster.App, made *builder.Result, embedded map[
 			o.Declared[t] = m
 		}
 	}
+	if p.Store.State().Settings().FeatureLevel >= cluster.LevelOrigins {
+		o.Detection = made.Detection
+	}
 	defaults := maps.Clone(made.Env)
 	maps.DeleteFunc(defaults, func(key string, _ cluster.Redacted) bool { return made.Generated[key] != "" })
 	var err error
@@ -55,5 +58,5 @@ func (p Pipeline) resultOf(rel *cluster.Release, o *cluster.Origin, key cluster.
 	}
 	return &builder.Result{Image: rel.Image, Variants: rel.Variants, Rollout: rel.Rollout, Env: env, Method: o.Method,
 		Processes: o.Processes, Declared: o.Declared, Formation: o.Formation, Canary: o.Canary, Volumes: o.Volumes,
-		Generated: o.Generated, Required: o.Required, Args: o.Args, Bundled: o.Bundled}, nil
+		Generated: o.Generated, Required: o.Required, Args: o.Args, Bundled: o.Bundled, Detection: o.Detection}, nil
 }

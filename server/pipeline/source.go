@@ -141,6 +141,10 @@ func (p Pipeline) buildRequest(app *cluster.App, dir string, src Source, o relea
 	if current, err := p.Store.State().Release(app.Name, app.Current); err == nil && o.IfNewer {
 		req.Before = current.Image
 	}
+	req.Detection, req.Released = releaseplan.Detection(p.Store.State(), app), app.Current != 0
+	for v := range p.Store.State().VolumesOf(app.Name) {
+		req.Mounts = req.Mounts || v.Attached()
+	}
 	req.Settings = o.Settings.Apply(app.OwnBuildSettings())
 	for _, l := range app.Links {
 		req.LinkHosts = append(req.LinkHosts, string(l.Host))

@@ -15,6 +15,7 @@ import (
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/forge"
+	"paas/server/releaseplan"
 	"paas/store/command"
 )
 
@@ -25,6 +26,7 @@ type Remote struct {
 	cache      *cache
 	folder     string // the app's setting
 	dockerfile string // likewise
+	detection  int    // likewise
 }
 
 // Open returns the source of an app or a project, or KindNotFound if it has none. It does not connect.
@@ -47,7 +49,7 @@ func (m *Manager) open(o *owner) (*Remote, error) {
 	}
 	r := &Remote{endpoint: e, forge: o.Source.Forge, cache: m.trackerOf(o.Source.ID).cache, folder: o.folder()}
 	if o.app != nil {
-		r.dockerfile = o.app.OwnBuildSettings().Dockerfile
+		r.dockerfile, r.detection = o.app.OwnBuildSettings().Dockerfile, releaseplan.Detection(m.Store.State(), o.app)
 	}
 	return r, nil
 }

@@ -220,3 +220,18 @@ func TestPullRequestsAreComparedWithTheirMergeBase(t *testing.T) {
 		t.Errorf("against a commit that the server lacks: got %t, %v", got, err)
 	}
 }
+
+func TestAMemberOfAWorkspaceWatchesItsSharedPackages(t *testing.T) {
+	t.Parallel()
+	p := forgetest.New(t, cluster.ForgeNone).Project("team/shop")
+	before := p.Commit("main", forgetest.Files{"package.json": `{"workspaces": ["apps/*"]}`, "apps/own/Dockerfile": "FROM x"})
+	after, r := p.Commit("main", forgetest.Files{"lib/a": "1"}), newRemote(t, p.URL)
+	for _, r.folder = range []string{"apps/web", "apps/own", "other"} {
+		for _, r.detection = range []int{0, 2} {
+			got, err := r.changes(t.Context(), before, "refs/heads/main", after)
+			if err != nil || got != (r.folder == "apps/web" && r.detection == 2) {
+				t.Errorf("%s with version %d: got %t, %v", r.folder, r.detection, got, err)
+			}
+		}
+	}
+}

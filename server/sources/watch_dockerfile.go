@@ -1,12 +1,15 @@
 package sources
 
 import (
+	"cmp"
 	"context"
 	"path"
 	"slices"
 	"strings"
 
 	"paas/builder/detect"
+	"paas/builder/platform"
+	"paas/builder/recipe"
 	"paas/builder/source"
 )
 
@@ -14,6 +17,9 @@ import (
 // Dockerfiles, watches what that copies.
 func (r *Remote) watched(ctx context.Context, c *clone, commit string) watchList {
 	w := c.watchList(ctx, commit, r.folder)
+	if r.dockerfile == "" && w.folder != "" && len(w.patterns) == 0 {
+		w.folder = r.buildContext(ctx, c, commit, w.folder)
+	}
 	if r.dockerfile == "" || !w.all() {
 		return w
 	}
@@ -27,7 +33,25 @@ func (r *Remote) watched(ctx context.Context, c *clone, commit string) watchList
 		return w
 	}
 	w.patterns = append(copied, r.dockerfile+"*", source.DockerIgnoreFile, "**/.gitattributes", detect.ProcFile, detect.AppJSONFile)
+	w.patterns = append(w.patterns, platform.Files()...)
 	return w
+}
+
+// buildContext returns the workspace in which the app's folder is built, or else that folder. The root is "".
+func (r *Remote) buildContext(ctx context.Context, c *clone, commit, folder string) string {
+	text := func(name string) string {
+		content, _ := c.smallObject(ctx, commit+":"+name) // most do not exist
+		return content
+	}
+	build := c.buildSettings(ctx, commit, folder)
+	generated := build.Method.Generated() || build.Method == detect.MethodAuto && text(folder+"/Dockerfile") == ""
+	if !generated || build.IsLegacy(r.detection) {
+		return folder
+	}
+	if dir := cmp.Or(recipe.WorkspaceOf(folder, text), folder); dir != "." {
+		return dir
+	}
+	return ""
 }
 
 // passesLink reports whether a pattern leads through a symbolic link, whose target it does not match. It returns true

@@ -1,0 +1,51 @@
+package builder
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+
+	"paas/builder/detect"
+	"paas/builder/plan"
+	"paas/builder/source"
+)
+
+// plan decides how to build the app, whose files are fsys, and explains that in the log.
+func (j *job) plan(fsys fs.FS) error {
+	tree, err := os.OpenRoot(j.req.Dir)
+	if err != nil {
+		return fmt.Errorf("open source tree: %w", err)
+	}
+	j.tree = tree // the recipe reads it until the job ends
+	folder, err := detect.Folder(tree.FS(), j.req.Folder)
+	if err != nil {
+		return err
+	}
+	j.settings.Place = detect.Place{Tree: tree.FS(), Folder: folder}
+	p, err := plan.Make(fsys, j.settings, plan.App{Name: j.req.App, Detection: j.req.Detection, Service: j.req.Service != nil,
+		Released: j.req.Released, Linked: len(j.req.LinkHosts) > 0, Mounts: j.req.Mounts})
+	j.settings, j.found, j.recipe, j.req.Detection = p.Settings, p.Found, p.Recipe, p.Detection
+	maskValues(j.masker, j.settings.Manifest.Build.Args)
+	if p.Found.Method != detect.MethodAuto {
+		j.step("%s", p.Found.Headline())
+	}
+	for _, note := range p.Notes {
+		j.out.indented(note)
+	}
+	for _, warning := range append(p.Warnings, source.CheckWatch(fsys, j.settings.Manifest.Build.Watch)...) {
+		j.warn(warning)
+	}
+	if err == nil && p.Recipe != nil && p.Recipe.Context != "" {
+		j.workspace, err = tree.OpenRoot(p.Recipe.Context)
+	}
+	return err
+}
+
+// closeTree closes what plan has opened.
+func (j *job) closeTree() {
+	for _, root := range []*os.Root{j.tree, j.workspace} {
+		if root != nil {
+			_ = root.Close() // it was only read
+		}
+	}
+}

@@ -1,0 +1,134 @@
+package plan
+
+import (
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"paas/builder/detect"
+	"paas/cluster"
+	"paas/cluster/format"
+)
+
+// adviseOnData warns of databases, volumes and migrations that the app seems to lack.
+func (p *Plan) adviseOnData(fsys fs.FS, app App) {
+	if p.Found.Method != detect.MethodDockerfile && (p.Recipe == nil || p.Recipe.Site) {
+		return
+	}
+	commands := p.creationCommands(app)
+	if len(commands) > 0 && !app.Released {
+		p.warn("the source declares databases or volumes; to create them: %s", strings.Join(commands, " && "))
+	}
+	if unset := p.Settings.Platform.Unset; len(unset) > 0 && !app.Released {
+		p.warn("%s has no usable value for some variables; unless they are set: paas config set %s=…", p.Settings.Platform.Files[0],
+			strings.Join(unset, "=… "))
+	}
+	sqlite := ""
+	if !app.Linked && (len(commands) == 0 || app.Released) {
+		sqlite = sqliteUser(fsys)
+	}
+	if sqlite != "" && !app.Mounts {
+		p.warn("%s uses SQLite, and each deployment or restart deletes a file in the container; link a database, or keep the file "+
+			"on a volume: paas help volumes", sqlite)
+	}
+	if line := migrationCommand(fsys); line != "" && p.Recipe != nil && !p.migrates(fsys) {
+		p.warn("the app has migrations, but no command runs them; for a linked database, add this line to the Procfile: release: %s", line)
+	}
+}
+
+func (p *Plan) creationCommands(app App) (commands []string) {
+	declared := p.Settings.Platform
+	if file := p.Settings.AppJSON; file != nil {
+		declared.Databases = slices.Clone(declared.Databases)
+		for _, plan := range file.Addons {
+			declared.AddDatabase(plan)
+		}
+	}
+	for _, kind := range declared.Databases {
+		if db := fmt.Sprintf("%s-%s", strings.TrimRight(fmt.Sprintf("%.20s", app.Name), "-"), kind); !app.Linked {
+			commands = append(commands, fmt.Sprintf("paas databases create %s %s && paas link %s %[2]s", kind, db, app.Name))
+		}
+	}
+	for i, at := range declared.Volumes {
+		name := strings.TrimSuffix(fmt.Sprint("data-", i+1), "-1")
+		if at = strings.Replace(at, "/opt/render/project/src", "/app", 1); !app.Mounts && cluster.ValidateMountPath(at) == nil {
+			commands = append(commands, fmt.Sprintf("paas volumes create %s && paas volumes attach %[1]s %s", name, format.ShellQuote(at)))
+		}
+	}
+	return commands
+}
+
+// text returns the first file that matches a pattern, and its name. Both are "" if there is none.
+func text(fsys fs.FS, pattern string) (content, name string) {
+	names, _ := fs.Glob(fsys, pattern) // the patterns are valid
+	if len(names) == 0 {
+		return "", ""
+	}
+	data, _, _ := detect.ReadRaw(fsys, names[0]) // advice is optional
+	return commentRE().ReplaceAllString(string(data), ""), names[0]
+}
+
+var (
+	commentRE = cluster.Pattern(`(?m)^\s*(#|//).*$|^.*// indirect$|"devDependencies"\s*:\s*\{[^}]*\}`)
+	sqliteRE  = cluster.Pattern(`"(better-)?sqlite3"\s*:|provider\s*=\s*"sqlite"|backends\.sqlite3|adapter:\s*sqlite3|` +
+		`'DB_CONNECTION',\s*'sqlite'|/(go-)?sqlite3? v|ecto_sqlite3|sqlite:///[^:]|sqlite3\.connect\(|rusqlite|Core\.Sqlite`)
+	mixAppRE  = cluster.Pattern(`\bapp:\s*:(\w+)`)
+	releaseRE = cluster.Pattern(`defmodule ([\w.]+) do`)
+	startsRE  = cluster.Pattern(`"(pre)?start[\w:-]*"\s*:.*`)
+	scriptRE  = cluster.Pattern(`[\w/-]+\.sh\b|bin/[\w-]+`)
+)
+
+// sqliteUser returns a file which shows that the app uses SQLite, or "".
+func sqliteUser(fsys fs.FS) string {
+	for _, pattern := range []string{"prisma/schema.prisma", "package.json", "*/settings.py", "*/settings/base.py", "config/database.*",
+		"go.mod", "mix.exs", "Cargo.toml", "*.csproj", "app.py", "main.py", "config.py", ".env"} {
+		if content, name := text(fsys, pattern); sqliteRE().MatchString(content) {
+			return format.OneLine(name)
+		}
+	}
+	return ""
+}
+
+// migrationCommand returns the command that runs the migrations of the app's framework, or "" if it has none.
+func migrationCommand(fsys fs.FS) string {
+	has := func(pattern string) bool { _, name := text(fsys, pattern); return name != "" }
+	switch settings, _ := text(fsys, "*/settings.py"); {
+	case has("manage.py") && (has("*/migrations/0*.py") || has("*/*/migrations/0*.py") || strings.Contains(settings, "django.contrib.auth")):
+		return "python manage.py migrate --noinput"
+	case has("config/application.rb") && has("db/migrate/*.rb"):
+		return "bundle exec rails db:migrate"
+	case has("artisan") && has("database/migrations/*.php"):
+		return "php artisan migrate --force"
+	case has("package.json") && has("prisma/migrations/*/migration.sql"):
+		return "npx prisma migrate deploy"
+	case has("priv/repo/migrations/[0-9]*.exs"):
+		return ectoMigration(fsys)
+	}
+	return ""
+}
+
+func ectoMigration(fsys fs.FS) string {
+	mix, _ := text(fsys, "mix.exs")
+	release, _ := text(fsys, "lib/*/release.ex")
+	app, module := mixAppRE().FindStringSubmatch(mix), releaseRE().FindStringSubmatch(release)
+	switch {
+	case app == nil:
+		return ""
+	case module != nil:
+		return fmt.Sprintf("bin/%s eval %s.migrate", app[1], module[1])
+	}
+	return fmt.Sprintf("bin/%s eval 'Application.load(:%[1]s); for r <- Application.fetch_env!(:%[1]s, :ecto_repos), "+
+		"do: {:ok, _, _} = Ecto.Migrator.with_repo(r, &Ecto.Migrator.run(&1, :up, all: true))'", app[1])
+}
+
+// migrates reports whether the app has a release command, or migrates when it starts.
+func (p *Plan) migrates(fsys fs.FS) bool {
+	packageJSON, _ := text(fsys, "package.json")
+	code := strings.Join(append(p.Settings.Commands(), startsRE().FindAllString(packageJSON, -1)...), "\n")
+	for _, name := range scriptRE().FindAllString(code, 5) {
+		script, _ := text(fsys, strings.TrimPrefix(name, "/"))
+		code += "\n" + script
+	}
+	return p.Settings.CommandsByType()[cluster.ProcessRelease] != "" || detect.Migrates(code)
+}

@@ -1,0 +1,29 @@
+package plan
+
+import (
+	"io/fs"
+
+	"paas/builder/detect"
+	"paas/cluster"
+)
+
+var hostVariableRE = cluster.Pattern(`\b(RENDER_EXTERNAL_(HOSTNAME|URL)|RAILWAY_(PUBLIC_DOMAIN|STATIC_URL)|FLY_APP_NAME)\b`)
+
+// adviseOnHost warns a new app of what it expects from another platform, beyond that platform's config file.
+func (p *Plan) adviseOnHost(fsys fs.FS, app App) {
+	if app.Released {
+		return
+	}
+	for _, pattern := range []string{"*/settings.py", "*/settings/prod*.py", "config/runtime.exs", "rel/env.sh.eex",
+		"config/environments/production.rb"} {
+		if content, file := text(fsys, pattern); hostVariableRE().MatchString(content) {
+			p.warn("%s reads a variable that another platform sets; if the app needs it: paas config set %s=…",
+				cluster.Quote(file), hostVariableRE().FindString(content))
+		}
+	}
+	for _, pair := range [][2]string{{"vercel.json", "api"}, {"netlify.toml", "netlify/functions"}} {
+		if detect.IsFile(fsys, pair[0]) && detect.IsDir(fsys, pair[1]) && p.Found.Method != detect.MethodDockerfile && p.Settings.WebCommand() == "" {
+			p.warn("serverless functions in %s do not run by themselves; serve them from a server, and start that in a Procfile", pair[1])
+		}
+	}
+}

@@ -1,0 +1,180 @@
+package plan
+
+import (
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+
+	"paas/builder/detect"
+	"paas/builder/plain"
+	"paas/builder/recipe"
+	"paas/builder/schema"
+	"paas/cluster"
+	"paas/cluster/format"
+)
+
+// App has the facts about an app that are not in its source.
+type App struct {
+	Name cluster.AppName
+	// Detection is the version of the rules that its current release was built with, unless paas.toml names another. 0 is
+	// the first.
+	Detection int
+	// Service is set if a Compose file describes the app, so that the files of other platforms do not.
+	Service bool
+	// Released, Linked and Mounts are set if it has a release, a link or a volume.
+	Released, Linked, Mounts bool
+}
+
+// Plan is the result of Make.
+type Plan struct {
+	Settings detect.Settings
+	Found    detect.Detection
+	// Recipe is nil unless paas generates the Dockerfile.
+	Recipe *recipe.Recipe
+	// Detection is the version of the rules that were used, in the form of App.Detection.
+	Detection int
+	// Notes explain the decisions, and Warnings name what the author should look at.
+	Notes, Warnings []string
+}
+
+// Make plans the app whose files are fsys. Even after an error, the result has what was found until then.
+func Make(fsys fs.FS, s detect.Settings, app App) (*Plan, error) {
+	s.Legacy = s.Manifest.Build.IsLegacy(app.Detection)
+	p, err := decide(fsys, s, app)
+	if s.Legacy && s.Manifest.Build.Detection == 0 && app.Released {
+		s.Legacy = false
+		if newer, refused := decide(fsys, s, app); refused == nil {
+			p.offer(newer)
+		}
+	}
+	if err == nil && !app.Service {
+		p.Warnings = append(p.Warnings, p.Settings.DockerfileAdvice(fsys, p.Found)...)
+		p.adviseOnData(fsys, app)
+		p.adviseOnHost(fsys, app)
+	}
+	return p, err
+}
+
+func decide(fsys fs.FS, s detect.Settings, app App) (p *Plan, err error) {
+	if !app.Service {
+		s = s.WithPlatform(fsys)
+	}
+	if p = (&Plan{Settings: s, Warnings: slices.Clone(s.Platform.Warnings)}); !s.Legacy {
+		p.Detection = schema.LatestDetection
+	}
+	found, rival, err := recipe.Choose(fsys, s, app.Name)
+	if err != nil {
+		return p, err
+	}
+	if p.Found = found; rival != "" {
+		p.warn("%s", rival)
+	}
+	if s.AppJSON != nil {
+		p.Warnings = append(p.Warnings, s.AppJSON.Warnings...)
+	}
+	if found.Method.Generated() {
+		if p.Recipe, err = recipe.For(fsys, s, app.Name, found.Method); err != nil {
+			return p, err
+		}
+		if version := p.Recipe.Release.Describe(); version != "" {
+			p.note("%s", version)
+		}
+		p.Notes, p.Warnings = append(p.Notes, p.Recipe.Notes...), append(p.Warnings, p.Recipe.Warnings...)
+	} else if s.Manifest.Build.Command != "" {
+		p.warn("the build command has no effect with method %q, only in a generated Dockerfile", found.Method)
+	}
+	if !app.Service {
+		p.describeCommands()
+		p.describePlatform()
+	}
+	return p, nil
+}
+
+func (p *Plan) note(text string, args ...any) { p.Notes = append(p.Notes, fmt.Sprintf(text, args...)) }
+
+func (p *Plan) warn(text string, args ...any) {
+	p.Warnings = append(p.Warnings, fmt.Sprintf(text, args...))
+}
+
+// Start returns the command line of the web process, or "" if it is that of an image.
+func (p *Plan) Start() string {
+	if line := p.Settings.WebCommand(); line != "" || p.Recipe == nil {
+		return line
+	}
+	return strings.TrimPrefix(strings.Join(p.Recipe.Start(), " "), "/bin/sh -c ")
+}
+
+func (p *Plan) describeCommands() {
+	s, commands := p.Settings, p.Settings.CommandsByType()
+	if line := s.Platform.Build; line != "" && s.Manifest.Build.Command != "" && p.Recipe != nil {
+		p.note("the build runs: %s", plain.Line(s.Manifest.Build.Command))
+	}
+	if start := p.Start(); start != "" && s.WebCommand() == "" {
+		p.note("web runs: %s", plain.Line(strings.TrimPrefix(start, "exec ")))
+	}
+	for _, t := range slices.Sorted(maps.Keys(commands)) {
+		if origin := s.CommandOrigin(t); origin != detect.AppSettings { // those may have secrets, and readers of logs no access
+			p.note("%s runs: %s (%s)", t, plain.Line(commands[t]), origin)
+		}
+	}
+}
+
+func (p *Plan) describePlatform() {
+	var parts []string
+	d, b := p.Settings.Platform, p.Settings.Manifest.Build
+	if d.Port != 0 {
+		parts = append(parts, fmt.Sprint("port ", d.Port))
+	}
+	if d.CheckPath != "" {
+		parts = append(parts, "the health check "+d.CheckPath)
+	}
+	if d.Target != "" && b.Target == d.Target {
+		parts = append(parts, "the stage "+d.Target)
+	}
+	if len(d.Args) > 0 && p.Found.Method == detect.MethodDockerfile {
+		parts = append(parts, format.Count(len(d.Args), "build argument"))
+	}
+	if d.SinglePage {
+		parts = append(parts, "index.html for unknown paths")
+	}
+	if parts = slices.Concat(parts, slices.Sorted(maps.Keys(d.Env)), d.Secrets); len(parts) > 0 {
+		p.note("defaults from %s: %s", strings.Join(d.Files, ", "), strings.Join(parts, ", "))
+	}
+}
+
+// offer tells the author what the latest rules would do differently.
+func (p *Plan) offer(newer *Plan) {
+	changes := slices.DeleteFunc(append([]string{newer.Found.Headline()}, newer.Notes...), func(line string) bool {
+		return line == p.Found.Headline() || slices.Contains(p.Notes, line)
+	})
+	for _, t := range slices.Sorted(maps.Keys(p.Settings.CommandsByType())) {
+		if newer.Settings.CommandsByType()[t] == "" {
+			changes = append(changes, fmt.Sprintf("the Procfile's line for %s is ignored", t))
+		}
+	}
+	if len(changes) > 0 {
+		p.warn("this app is built as before; detection = %d under [build] in paas.toml would change this: %s",
+			newer.Detection, strings.Join(changes, "; "))
+	}
+}
+
+// Tree is like Make for the app in a folder of a repository, which has no release yet. The folder is in the Place of its Settings.
+func Tree(tree fs.FS, folder string, own cluster.BuildSettings) (*Plan, error) {
+	folder, err := detect.Folder(tree, folder)
+	if err != nil {
+		return &Plan{}, err
+	}
+	fsys, err := fs.Sub(tree, folder)
+	if err != nil {
+		return &Plan{}, fmt.Errorf("inspect directory %s: %w", folder, err)
+	}
+	s, err := detect.Read(fsys)
+	if err != nil {
+		return &Plan{}, err
+	}
+	s, _ = s.With(own) // the build shows the warnings
+	s.Place = detect.Place{Tree: tree, Folder: folder}
+	return Make(fsys, s, App{Name: "app", Detection: schema.LatestDetection})
+}

@@ -1,0 +1,70 @@
+package plan
+
+import "testing"
+
+func TestAWorkspaceIsInstalledAtItsRoot(t *testing.T) {
+	npm := tree{"package.json": `{"workspaces": ["apps/*", "libs/**"], "engines": {"node": "24"}, "scripts": {"build": "turbo build"}}`,
+		"apps/shop/package.json":  `{"scripts": {"start": "node a.js", "build": "tsc"}, "dependencies": {"a": "*"}}`,
+		"libs/a/package.json":     `{"name": "a", "scripts": {"build": "tsc"}, "dependencies": {"b": "*"}}`,
+		"libs/x/b/package.json":   `{"name": "b", "scripts": {"build": "tsc"}, "devDependencies": {"a": "*"}}`,
+		"libs/other/package.json": `{"name": "other", "scripts": {"build": "vite build"}, "devDependencies": {"vite": "7"}}`}
+	two := npm.with("apps/www/package.json", `{"devDependencies": {"vite": "7"}}`, "apps/www/index.html", "",
+		"apps/www/vite.config.ts", "")
+	const shop = "build.folder = 'apps/shop'"
+	cases{
+		"one app":                   {npm, "(cd libs/x/b && npm run build) \\\n    && (cd libs/a|!cd libs/other|WORKDIR apps/shop\nRUN npm run build|Node 24|node a.js"},
+		"its own Procfile":          {npm.with("apps/shop/Procfile", "release: x"), "refused|--folder apps/shop"},
+		"two apps":                  {two, "refused|apps/shop, apps/www|--folder apps/shop"},
+		"a server without a script": {npm.with("apps/api/package.json", `{"dependencies": {"hono": "4"}, "scripts": {"dev": "x"}}`), "refused|apps/api"},
+		"a site":                    {two.with("paas.toml", "build.folder = 'apps/www'"), "context .\n|/app/apps/www/dist/ /site/"},
+		"pnpm": {two.with("paas.toml", shop, "package.json", "{}", "pnpm-workspace.yaml", "packages: [apps/*]", "pnpm-lock.yaml", "",
+			"apps/shop/.nvmrc", "22", "apps/shop/.profile", ""), "pnpm install --frozen|Node 22|COPY apps/shop/.profile /app/.profile"},
+		"not a member":      {npm.with("paas.toml", shop, "package.json", `{"workspaces": ["apps/*", "!apps/shop"]}`), "context \n|!WORKDIR apps"},
+		"its own lock file": {npm.with("paas.toml", shop, "apps/shop/package-lock.json", ""), "context \n|npm ci"},
+		"a start script":    {two.with("package.json", `{"workspaces": ["apps/*"], "scripts": {"start": "node all.js"}}`), "web runs: node all.js"},
+		"Go": {tree{"paas.toml": shop, "go.work": "use ./apps/shop\nuse ./web", "web/go.mod": "module web", "web/main.go": "package main",
+			"apps/shop/go.mod": "module shop", "apps/shop/main.go": "package main", "apps/shop/pages/a": ""},
+			"context .\n|bin/shop ./apps/shop|!bin/web|apps/shop/pages/ ./pages/"},
+		"uv": {tree{"paas.toml": shop, "pyproject.toml": "tool.uv.workspace.members = ['apps/*']", "uv.lock": "", ".python-version": "3.12",
+			"apps/shop/pyproject.toml": "project.name = 'shop'", "apps/shop/main.py": ""},
+			"context .\n|uv sync --project apps/shop --locked|WORKDIR apps/shop\nUSER|Python 3.12"},
+	}.run(t)
+}
+
+func TestSitesAreBuiltWithTheirGenerator(t *testing.T) {
+	mkdocs := tree{"mkdocs.yml": "theme: material", "docs/index.md": ""}
+	cases{
+		"Hugo": {tree{"go.mod": "module site", "config/_default/hugo.toml": "", "content/a.md": "",
+			"netlify.toml": "build = {command = 'hugo -b $URL', environment = {HUGO_VERSION = '0.150.1'}}"}, "Hugo site|hugo@v0.150.1|!$URL"},
+		"Jekyll":               {tree{"_config.yml": "", "_layouts/a.html": "", "index.html": ""}, "Jekyll site|jekyll build"},
+		"Jekyll is turned off": {tree{"_config.yml": "", "index.html": "---\n", ".nojekyll": ""}, "Static site"},
+		"MkDocs":               {mkdocs.with("requirements.txt", "mkdocs"), "-r requirements.txt && pip install mkdocs mkdocs-material"},
+		"an app with a manual": {mkdocs.with("requirements.txt", "flask", "app.py", ""), "Python app"},
+		"a server like Hugo":   {nodeApp.with("config.json", `"baseUrl": 1`, "layouts/a", ""), "Node app"},
+		"its manual":           {mkdocs.with("requirements.txt", "flask", "app.py", "", "paas.toml", "build.method = 'site'"), "mkdocs build"},
+		"Sphinx":               {tree{"docs/conf.py": "html_theme = 'furo'"}, "pip install sphinx furo|docs /site"},
+		"VitePress":            {tree{"package.json": `{"devDependencies": {"vitepress": "1"}}`, ".vitepress/config.js": ""}, "/app/.vitepress/dist/"},
+		"a static export": {tree{"package.json": `{"scripts": {"start": "next start"}, "dependencies": {"next": "16"}}`,
+			"next.config.js": "{output: 'export'}"}, "/app/out/ /site/"},
+	}.run(t)
+}
+
+func TestAnImageHasWhatItsAppCalls(t *testing.T) {
+	const withBun = "RUN npm install -g bun@1\nRUN install -d"
+	cases{
+		"Bun without a lock file": {tree{"package.json": `{"scripts": {"start": "bun a.js"}}`}, withBun},
+		"Bun without a script":    {tree{"package.json": "{}", "bun.lock": "", "index.ts": ""}, withBun + "|web runs: bun index.ts"},
+		"Bun only installs":       {tree{"package.json": "{}", "bun.lock": "", "index.js": ""}, "web runs: node index.js"},
+		"Puppeteer":               {tree{"package.json": `{"dependencies": {"puppeteer": "24"}}`, "index.js": ""}, "in chromium|EXECUTABLE_PATH"},
+		"Playwright":              {tree{"package.json": `{"dependencies": {"playwright": "1"}}`, "index.js": ""}, "playwright install"},
+		"Playwright for Python":   {tree{"requirements.txt": "playwright==1", "main.py": ""}, "playwright install"},
+		"Playwright for tests":    {tree{"package.json": `{"devDependencies": {"playwright": "1"}}`, "index.js": ""}, "!playwright install"},
+		"a lock file from a Mac": {tree{"Gemfile": "", "config.ru": "", "Gemfile.lock": "PLATFORMS\n  arm64-darwin\n"},
+			"COPY . .\nRUN BUNDLE_DEPLOYMENT=false bundle lock --add-platform"},
+		"gems without Bundler": {tree{"Gemfile": "", "Procfile": "web: puma"}, "PATH=$PATH:/usr/local/bundle/ruby/3.4.0/bin"},
+		"a shell for Go":       {goApp.with("Procfile", "web: bin/shop $PORT"), "!FROM scratch"},
+		"no shell for Go":      {goApp.with("Procfile", "web: bin/shop -v"), "FROM scratch"},
+		"files for Go": {goApp.with("pages/a", "", "app.yml", "", "lib/a.go", "", "bin/shop", "", "secret", "", ".dockerignore", "secret"),
+			`pages/ ./pages/|app.yml ./|!lib/ |!secret|not copied into the image: "bin"`},
+	}.run(t)
+}

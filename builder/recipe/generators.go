@@ -1,0 +1,128 @@
+package recipe
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"paas/builder/detect"
+	"paas/cluster"
+)
+
+// defaultHugo is the version for a site that names none.
+const defaultHugo = "0.172.2"
+
+// generatedSite is the build plan for a site whose generator writes to /site.
+type generatedSite struct {
+	setup  func(*dockerfile) // installs the generator
+	assets *assets
+	build  string
+}
+
+func planSite(src source) (r *Recipe, err error) {
+	s := &generatedSite{}
+	r = &Recipe{Site: true, test: s.buildStage, write: func(d *dockerfile) {
+		s.buildStage(d)
+		d.site("/site", src.settings.SinglePage(false))
+	}}
+	switch g, config := detect.FindGenerator(src); g {
+	case detect.Hugo:
+		err = s.planHugo(src, r)
+	case detect.Jekyll:
+		s.planJekyll(r)
+	case detect.MkDocs:
+		s.build = "mkdocs build --site-dir /site"
+		err = s.planPython(src, r, "mkdocs", config)
+	case detect.Sphinx:
+		s.build = "sphinx-build -b html -d /tmp/doctrees " + path.Dir(config) + " /site"
+		err = s.planPython(src, r, "sphinx", config)
+	default:
+		err = detect.Failed("static", "no site generator found").Because("the source has no config file of Hugo, Jekyll, MkDocs or Sphinx").
+			WithHint("add one, or remove method from paas.toml")
+	}
+	return r, err
+}
+
+func (s *generatedSite) buildStage(d *dockerfile) {
+	d.fromWithPackages(d.Base.Build, "build")
+	d.line("WORKDIR /app")
+	if s.setup(d); s.assets != nil {
+		s.assets.node(d)
+		d.line("ENV PATH=/app/node_modules/.bin:$PATH")
+	}
+	d.copyWithAssets(s.assets, false)
+	d.runBuildCommand()
+	d.runWithConfig(s.build)
+}
+
+// planHugo uses the image of Go, which Hugo needs for themes that are modules. It compiles a version that has no download.
+func (s *generatedSite) planHugo(src source, r *Recipe) (err error) {
+	wanted := src.toolVersion("hugo")
+	version := cmp.Or(versionRE().FindString(wanted.text), defaultHugo)
+	if strings.Count(version, ".") == 1 {
+		version += ".0"
+	}
+	r.Bases, r.Release = []Base{{Build: goImage}}, Release{Language: "Hugo", Version: version, File: wanted.file}
+	s.setup = func(d *dockerfile) {
+		d.run("curl -fsSL https://github.com/gohugoio/hugo/releases/download/v"+version+"/hugo_extended_"+version+
+			"_linux-$(go env GOARCH).tar.gz | tar -xz -C /usr/local/bin hugo \\\n"+
+			"    || GOBIN=/usr/local/bin GOTOOLCHAIN=auto go install -tags extended github.com/gohugoio/hugo@v"+version,
+			"/go/pkg/mod", "/root/.cache/go-build")
+	}
+	s.build = `HUGO_ENABLEGITINFO=false hugo --minify --baseURL "${HUGO_BASEURL:-/}" --destination /site`
+	s.assets, err = planAssets(src, ".")
+	return err
+}
+
+// planJekyll builds a site without a Gemfile as GitHub Pages does, whose gems need Ruby 3.3.
+func (s *generatedSite) planJekyll(r *Recipe) {
+	r.Bases, r.Notes = []Base{{Build: "ruby:3.3"}}, []string{"no Gemfile: using the gems of GitHub Pages"}
+	s.setup = func(d *dockerfile) {
+		d.line("ENV BUNDLE_GEMFILE=/gems/Gemfile JEKYLL_ENV=production PAGES_REPO_NWO=local/site PAGES_DISABLE_NETWORK=1")
+		d.run("mkdir /gems && cd /gems && bundle init && bundle add github-pages --group jekyll_plugins")
+	}
+	s.build = `echo '{url: "", baseurl: ""}' >/gems/root.yml && bundle exec jekyll build --config _config.yml,/gems/root.yml --destination /site`
+}
+
+// documentationPackages maps words in the config of MkDocs and Sphinx to the packages that they need.
+var documentationPackages = [][2]string{{"material", "mkdocs-material"}, {"pymdownx", "pymdown-extensions"},
+	{"sphinx_rtd_theme", "sphinx-rtd-theme"}, {"furo", "furo"}, {"myst_parser", "myst-parser"}}
+
+var readTheDocsPythonRE = cluster.Pattern(`(?m)^\s+python:\s*["']?(3\.\d+)`)
+
+func (s *generatedSite) planPython(src source, r *Recipe, generator, config string) error {
+	project, _, err := readPyproject(src)
+	if err != nil {
+		return err
+	}
+	if r.Release, err = pythonVersion(src, project); err != nil {
+		return err
+	}
+	const readTheDocs = ".readthedocs.yaml"
+	if version := firstMatch(readTheDocsPythonRE(), src.text(readTheDocs)); version != "" {
+		r.Release, err = pythonReleases.choose(src.constraint(version, readTheDocs, version))
+	}
+	for _, b := range pythonBases(r.Release, true) {
+		r.Bases = append(r.Bases, Base{Build: b.Build})
+	}
+	var installs []string
+	lists := []string{"docs/requirements.txt", "doc/requirements.txt", "requirements-docs.txt", "requirements.txt"}
+	if i := slices.IndexFunc(lists, func(name string) bool { return detect.IsFile(src, name) }); i >= 0 {
+		installs = append(installs, "pip install -r "+lists[i])
+	} else if t := project.unlocked(); t.install != "" && t.setup == "" {
+		installs = append(installs, t.install)
+	}
+	for _, p := range documentationPackages {
+		if strings.Contains(src.text(config), p[0]) {
+			generator += " " + p[1]
+		}
+	}
+	s.setup = func(d *dockerfile) {
+		d.run("python3 -m venv /venv")
+		d.line("ENV PATH=/venv/bin:$PATH PYTHONPATH=/app:/app/src")
+		d.line("COPY . .") // the requirements of documentation often name the package itself
+		d.install(strings.Join(append(installs, "pip install "+generator), " && "), false, pipCache)
+	}
+	return err
+}

@@ -1,0 +1,103 @@
+package recipe
+
+import (
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/modfile"
+
+	"paas/builder/detect"
+	"paas/cluster"
+	"paas/cluster/format"
+)
+
+// goDataDirs are folders that Go programs commonly read at run time. The first version of the detection copies only those.
+var goDataDirs = []string{"assets", "config", "configs", "data", "db", "dist", "i18n", "locales", "migrations",
+	"public", "static", "templates", "ui", "views", "web", "www"}
+
+// unreadRE matches the names that a running Go program has no use for.
+var unreadRE = cluster.Pattern(`(?i)\.go$|^\.|^(go\.(mod|sum|work|work\.sum)|vendor|node_modules|testdata|licen[sc]e.*|readme.*|` +
+	`makefile|procfile|aptfile|paas\.toml)$`)
+
+// These limit the layers of an image, and the length of a line of its Dockerfile.
+const maxGoFolders, maxGoFiles = 40, 100
+
+// findData chooses the files and folders that are copied with the binaries.
+func (g *goApp) findData(src, context source, member string) {
+	entries, _ := fs.ReadDir(src, ".") // the build reports it
+	var omitted []string
+	excludes := context.ignored()
+	for _, e := range entries {
+		name := e.Name()
+		built := slices.ContainsFunc(g.mains, func(m goMain) bool { return name == "bin" && detect.IsFile(src, "bin/"+m.name) })
+		switch {
+		case src.settings.Legacy:
+			if slices.Contains(goDataDirs, name) && hasData(src, name) {
+				g.folders = append(g.folders, name)
+			}
+		case unreadRE().MatchString(name) && name != ".env", excludes(path.Join(member, name)):
+		case detect.IsDir(src, name) && !hasData(src, name):
+		case built || !barePathRE().MatchString(name) || strings.HasPrefix(name, "-") ||
+			e.IsDir() && len(g.folders) == maxGoFolders || !e.IsDir() && len(g.files) == maxGoFiles:
+			omitted = append(omitted, cluster.Quote(name))
+		case detect.IsDir(src, name):
+			g.folders = append(g.folders, name)
+		case detect.IsFile(src, name):
+			g.files = append(g.files, name)
+		}
+	}
+	if all := slices.Concat(g.folders, g.files); len(all) > 0 {
+		g.notes = append(g.notes, "copied alongside the binary: "+strings.Join(all, ", "))
+	}
+	if len(omitted) > 0 {
+		g.notes = append(g.notes, "not copied into the image: "+format.Excerpt(strings.Join(omitted, ", "), 400))
+	}
+}
+
+func (g *goApp) copyData(d *dockerfile) {
+	for _, dir := range g.folders {
+		d.line("COPY --chown=65534:65534 %s/ ./%s/", path.Join(d.member, dir), dir)
+	}
+	var files []string
+	for _, name := range g.files {
+		files = append(files, path.Join(d.member, name))
+	}
+	if len(files) > 0 {
+		d.line("COPY --chown=65534:65534 %s ./", strings.Join(files, " "))
+	}
+}
+
+// hasData reports whether dir holds anything but Go source.
+func hasData(src source, dir string) bool {
+	if !detect.IsDir(src, dir) {
+		return false
+	}
+	found := false
+	_ = fs.WalkDir(src, dir, func(_ string, d fs.DirEntry, err error) error { // an unreadable folder has no data
+		if err == nil && !d.IsDir() && path.Ext(d.Name()) != ".go" && (src.settings.Legacy || d.Name() != "go.mod" && d.Name() != "go.sum") {
+			found = true
+			return fs.SkipAll
+		}
+		return nil
+	})
+	return found
+}
+
+// needsShell reports whether a command starts anything but a program of the app.
+func (g *goApp) needsShell(src source) bool {
+	return slices.ContainsFunc(src.settings.Commands(), func(line string) bool {
+		return line != "" && !slices.ContainsFunc(g.mains, func(m goMain) bool { return m.name == path.Base(detect.Argv(line)[0]) })
+	})
+}
+
+// goMemberPatterns returns the modules in a go.work.
+func goMemberPatterns(root readText) (dirs []string) {
+	if work, err := modfile.ParseWork("go.work", []byte(root("go.work")), nil); err == nil {
+		for _, use := range work.Use {
+			dirs = append(dirs, use.Path)
+		}
+	}
+	return dirs
+}
