@@ -172,7 +172,7 @@ func (j *job) withCompilers(ctx context.Context, c recipe.Base) (recipe.Base, er
 		return c, nil
 	}
 	err := j.fetchOnce(ctx, c.Build)
-	optional := j.found.Method == detect.MethodNode || j.found.Method == detect.MethodPython
+	optional := slices.Contains([]detect.Method{detect.MethodNode, detect.MethodPython, detect.MethodSite}, j.found.Method)
 	if !optional || !pullFailedWith(err, pullUnreachable) {
 		return c, err
 	}

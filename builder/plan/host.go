@@ -23,7 +23,7 @@ func (p *Plan) adviseOnHost(fsys fs.FS, app App) {
 	}
 	for _, pair := range [][2]string{{"vercel.json", "api"}, {"netlify.toml", "netlify/functions"}} {
 		if detect.IsFile(fsys, pair[0]) && detect.IsDir(fsys, pair[1]) && p.Found.Method != detect.MethodDockerfile && p.Settings.WebCommand() == "" {
-			p.warn("serverless functions in %s do not run by themselves; serve them from a server, and start that in a Procfile", pair[1])
+			p.warn("serverless functions in %s do not run here; serve them from a server, and start that in a Procfile", pair[1])
 		}
 	}
 }

@@ -103,9 +103,7 @@ func (s *generatedSite) planPython(src source, r *Recipe, generator, config stri
 	if version := firstMatch(readTheDocsPythonRE(), src.text(readTheDocs)); version != "" {
 		r.Release, err = pythonReleases.choose(src.constraint(version, readTheDocs, version))
 	}
-	for _, b := range pythonBases(r.Release, true) {
-		r.Bases = append(r.Bases, Base{Build: b.Build})
-	}
+	r.Bases = pythonBases(r.Release, true)
 	var installs []string
 	lists := []string{"docs/requirements.txt", "doc/requirements.txt", "requirements-docs.txt", "requirements.txt"}
 	if i := slices.IndexFunc(lists, func(name string) bool { return detect.IsFile(src, name) }); i >= 0 {

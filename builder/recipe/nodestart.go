@@ -82,7 +82,7 @@ func (n *nodeApp) framework(p packageJSON) (framework, bool) {
 	return f, known
 }
 
-// onlyExports reports whether the build makes a static site, whatever the start script says.
+// onlyExports reports whether the build makes a static site, regardless of the start script.
 func (n *nodeApp) onlyExports(p packageJSON, f framework, script string) bool {
 	if s := n.src.settings; s.Legacy || f.dependency == "next" {
 		return !s.Legacy && f.output != "" && strings.HasPrefix(script, "next start")

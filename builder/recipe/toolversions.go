@@ -22,7 +22,7 @@ func (s source) toolVersion(tool string) constraint {
 		var file struct {
 			Tools map[string]any `toml:"tools"`
 		}
-		_ = tomlfile.Decode(s.text(name), &file) // the log then says that the version is the default
+		_ = tomlfile.Decode(s.text(name), &file) // the log then shows the default version
 		if version := miseVersion(file.Tools[tool]); version != "" {
 			return s.constraint(version, name, tool)
 		}
