@@ -15,6 +15,8 @@ func TestPrebuiltImagesOfNewProjectsGetPortOnlyFromTheirFile(t *testing.T) {
 			if err := h.applySteps(p, 1000); err != nil {
 				t.Fatal(err)
 			}
+			p.Revision = 1 // a released CLI
+			h.must(h.applySteps(p, 1000))
 			if plan, got := h.plan(p); plan.Changed() {
 				t.Errorf("the plan is not empty: %s", got)
 			}
