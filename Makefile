@@ -96,7 +96,7 @@ slow-tests:
 	MAKEFLAGS=--no-print-directory $(MAKE) -j1 docker-test e2e SKIP='$(SLOW)'
 
 # SLOW are the tests of "make e2e" that "make test-full" omits to stay within CI's time. Unit tests cover their logic.
-SLOW = TestMCPClientRepairsADeployment|TestClusterRollingUpgrade|TestReleaseThatCrashesLaterIsRolledBack|TestLogsOfAFlood|TestHungReplica|TestFailingCanaryIsRolledBack|TestGoGitPushes
+SLOW = TestMCPClientRepairsADeployment|TestClusterRollingUpgrade|TestReleaseThatCrashesLaterIsRolledBack|TestLogsOfAFlood|TestHungReplica|TestFailingCanaryIsRolledBack|TestGoGitPushes|TestClusterDocument|TestGitLFSPushes
 
 # SLOW_MODEL are the tests of "make model" that "make test-full" omits. They repeat one operation with a leader change at
 # each of its steps.
