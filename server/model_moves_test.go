@@ -59,6 +59,7 @@ func (m *model) moveToNextNode(v *cluster.Volume, entries int) error {
 		if err != nil || now.Node != to || m.diskOf(now).read(now.ID) != m.diskOf(source).read(source.ID) {
 			return fmt.Errorf("volume %s has not arrived with its data; the move returns %v", source.Name, <-result)
 		}
+		m.programs.with(func() { m.programs.log[now.ID] = slices.Clone(m.programs.log[source.ID]) }) // no backup may have those yet
 	}
 	return nil
 }

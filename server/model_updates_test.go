@@ -143,6 +143,11 @@ func (m *model) openWindow(app cluster.AppName, n int) error {
 	if before.Held != "" {
 		return cluster.Conflict("updates", "updates are on hold: %s", before.Held)
 	}
+	for _, job := range m.state().Dependencies(m.state().LookupApp(app)) {
+		if job.Project.Service == "migrate" && !m.hasMigrated(job.Name) { // then no update may change the image
+			m.frozen, kind = true, goodPatch
+		}
+	}
 	if errorOf(m.mounted(app)) != nil && kind != crashingPatch {
 		kind = goodPatch
 	}
