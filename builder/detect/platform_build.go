@@ -43,7 +43,7 @@ func (s *Settings) adoptBuild(fsys fs.FS, method Method) {
 	}
 	p.Output, p.ReplacesEntrypoint = localPath(p.Output), false // a generated entrypoint only loads .profile
 	if _, site := s.siteGenerator(fsys); site {
-		s.dropCommands("paas runs the site's generator itself")
+		s.dropCommands("the generated Dockerfile runs the site's generator")
 		return
 	}
 	if !slices.Contains([]Method{MethodNode, MethodPython, MethodRuby, MethodDeno}, method) {
