@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -70,5 +71,23 @@ func TestWrongPortAdvice(t *testing.T) {
 		if got := ListeningAdvice("web.1 on vm " + reason); got != want {
 			t.Errorf("%s: %q, want %q", reason, got, want)
 		}
+	}
+}
+
+func TestAdviceForAServiceNamesTheKeysOfComposeFiles(t *testing.T) {
+	for listening, want := range map[string]string{
+		"":                  "x-paas.check.boot",
+		"8080 localhost:25": "x-paas.port to 8080",
+		"8080 9000":         "x-paas.port to one of",
+		"localhost:80 9000": "0.0.0.0:80, not on localhost",
+		"53/udp":            "{port: 53, check: {kind: udp}}",
+	} {
+		reason := ServiceNotListeningYet(80, strings.Fields(listening))
+		if got := ServiceListeningAdvice(reason); !strings.Contains(got, want) || strings.Contains(reason, "$PORT") {
+			t.Errorf("%s: %s", reason, got)
+		}
+	}
+	if got := ServiceListeningAdvice("exited with code 1"); got != "" {
+		t.Error(got)
 	}
 }

@@ -119,6 +119,15 @@ func NotListeningYet(port int, listening []string) string {
 	return reason
 }
 
+// ServiceNotListeningYet is NotListeningYet for a Compose service.
+func ServiceNotListeningYet(port int, listening []string) string {
+	reason := NotListeningYet(port, nil) + instead(listening)
+	if len(listening) > 0 {
+		reason += ": " + ServiceListeningAdvice(reason)
+	}
+	return reason
+}
+
 func instead(listening []string) string {
 	if len(listening) == 0 {
 		return ""
@@ -146,22 +155,49 @@ func OtherPorts(text string) (ports []int) {
 
 var listeningRE = Pattern(`not listen on port ([0-9]+) [^(]*\(listening: ([^)]*)\)`)
 
-// ListeningAdvice says how to mend what a text with such a reason tells; "" for all
-// other texts.
-func ListeningAdvice(text string) string {
+// parseListening returns the expected port in a text with such a reason, or "", and the list of open ports. local is set
+// if the expected port is open on localhost.
+func parseListening(text string) (port, list string, local bool) {
 	_, rest, ok := strings.Cut(text, notListening)
 	if !ok {
-		if _, rest, ok = strings.Cut(text, notListeningYet); !ok {
-			return ""
-		}
+		_, rest, _ = strings.Cut(text, notListeningYet)
 	}
-	port, _, _ := strings.Cut(rest, " ")
-	_, list, _ := strings.Cut(rest, insteadOn)
+	port, _, _ = strings.Cut(rest, " ")
+	_, list, _ = strings.Cut(rest, insteadOn)
 	list, _, _ = strings.Cut(list, ")")
 	for at := range strings.SplitSeq(list, ", ") {
-		if strings.TrimSuffix(at, "/udp") == onlyInside+port {
-			return "listen on 0.0.0.0:$PORT, not on localhost"
-		}
+		local = local || strings.TrimSuffix(at, "/udp") == onlyInside+port
+	}
+	return port, list, local
+}
+
+// ServiceListeningAdvice is ListeningAdvice for a Compose service, which has no paas.toml and may have no $PORT.
+func ServiceListeningAdvice(text string) string {
+	port, list, local := parseListening(text)
+	number, udp := strings.CutSuffix(list, "/udp")
+	switch others := OtherPorts(text); {
+	case port == "":
+		return ""
+	case local:
+		return "make it listen on 0.0.0.0:" + port + ", not on localhost"
+	case udp && !strings.ContainsAny(list, ",:"):
+		return "if it serves only UDP, add x-paas: {port: " + number + ", check: {kind: udp}}"
+	case len(others) == 1:
+		return fmt.Sprintf("change port %s to %d in the Compose file, or set x-paas.port to %[2]d", port, others[0])
+	case len(others) > 1:
+		return "set x-paas.port to one of the ports that it listens on"
+	}
+	return "make it listen on 0.0.0.0:" + port + ", or raise x-paas.check.boot if it needs more time"
+}
+
+// ListeningAdvice returns the fix for a text with such a reason; "" for all other texts.
+func ListeningAdvice(text string) string {
+	port, list, local := parseListening(text)
+	if port == "" {
+		return ""
+	}
+	if local {
+		return "listen on 0.0.0.0:$PORT, not on localhost"
 	}
 	if number, udp := strings.CutSuffix(list, "/udp"); udp && !strings.ContainsAny(list, ",:") {
 		return `if it serves only UDP, set in paas.toml: [process.web] port = ` + number + ` and check = { kind = "udp" }`
