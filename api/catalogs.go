@@ -74,6 +74,8 @@ type Template struct {
 	// Tested names the software with which it has run; "" if it never has.
 	Tested string         `json:"tested"`
 	Status TemplateStatus `json:"status" enum:"tested,accepted,refused"`
+	// Compared names the source code with which the plan of exactly these files was compared; "" if it never was.
+	Compared string `json:"compared,omitempty"`
 	// Reason explains a refusal.
 	Reason string `json:"reason,omitempty"`
 	// OffersManaged is set if its plan offers a managed database in place of a Postgres image.
