@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"paas/builder/plain"
+	"paas/builder/platform"
 	"paas/cluster"
 )
 
@@ -241,11 +242,11 @@ func (a *AppJSON) warnScripts(f appJSONFields) {
 			"under [build] in paas.toml")
 	}
 	a.Addons = addonPlans(f.Addons)
-	if names := slices.Clone(a.Addons); len(names) > 0 {
+	if names := slices.DeleteFunc(slices.Clone(a.Addons), new(platform.Description).AddDatabase); len(names) > 0 {
 		for i := range names {
 			names[i] = plain.Quote(names[i])
 		}
-		warn("app.json: addons are ignored (%s); create a database and link it: paas help databases", strings.Join(names, ", "))
+		warn("app.json: addons are ignored (%s); set their variables yourself: paas help config", strings.Join(names, ", "))
 	}
 }
 

@@ -29,7 +29,7 @@ const fullAppJSON = `{
   },
   "scripts": {"postdeploy": "bin/seed", "dokku": {"predeploy": "bin/build"}},
   "buildpacks": [{"url": "heroku/go"}], "cron": [{"command": "x"}],
-  "addons": ["heroku-postgresql", {"plan": "heroku-redis:mini", "as": "CACHE"}]
+  "addons": ["heroku-postgresql", {"plan": "heroku-redis:mini", "as": "CACHE"}, "papertrail"]
 }`
 
 func TestAppJSON(t *testing.T) {
@@ -63,7 +63,7 @@ func TestAppJSON(t *testing.T) {
 		t.Error(diff)
 	}
 	warnings := strings.Join(a.Warnings, "\n")
-	for _, want := range []string{"PORT is ignored", "liveness", "/again", "only one health check", "scripts.postdeploy is not run", "scripts.dokku.predeploy is not run", "buildpacks", `"heroku-postgresql", "heroku-redis:mini"`, "command checks are not supported"} {
+	for _, want := range []string{"PORT is ignored", "liveness", "/again", "only one health check", "scripts.postdeploy is not run", "scripts.dokku.predeploy is not run", "buildpacks", `("papertrail")`, "command checks are not supported"} {
 		if !strings.Contains(warnings, want) && want != "/again" {
 			t.Errorf("no warning about %s in:\n%s", want, warnings)
 		}

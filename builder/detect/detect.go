@@ -74,6 +74,9 @@ func (s Settings) Detect(fsys fs.FS) (Detection, error) {
 	if dir, ok := siteDir(fsys); ok {
 		return Detection{Method: MethodStatic, Reason: indexIn(dir), Dir: dir}, nil
 	}
+	if found, ok := s.script(fsys); ok {
+		return found, nil
+	}
 	return Detection{}, undetectedError(fsys)
 }
 

@@ -3,6 +3,7 @@ package detect
 import (
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"strings"
 
@@ -46,6 +47,31 @@ func (s Settings) DockerfileAdvice(fsys fs.FS, found Detection) (warnings []stri
 		}
 	}
 	return warnings
+}
+
+var processManagerRE = cluster.Pattern(`\bProcfile([^.\w]|$)|\b(foreman|honcho|overmind|hivemind|forego|goreman)\b`)
+
+// WithoutManagedProcfile leaves the Procfile to a Dockerfile whose own command runs it, because those processes expect to share
+// a container. It reports whether that is the case.
+func (s Settings) WithoutManagedProcfile(fsys fs.FS, found Detection) (Settings, bool) {
+	if s.Legacy || found.Method != MethodDockerfile || !s.procfile.services() {
+		return s, false
+	}
+	text, _ := ReadDockerfile(fsys, found.Dockerfile) // the build reports it
+	cmd := lastInstructions(text, s.Manifest.Build.Target)["cmd"]
+	if cmd == nil || cmd.Next == nil {
+		return s, false
+	}
+	code := cmd.Original + "\n" + shellCommentRE().ReplaceAllString(textOf(fsys, localPath(cmd.Next.Value)), "")
+	if !processManagerRE().MatchString(code) || strings.Contains(code, "Procfile.") {
+		return s, false
+	}
+	s.procfile, s.keepsWeb = maps.Clone(s.procfile), true
+	maps.DeleteFunc(s.procfile, func(t cluster.ProcessType, _ string) bool {
+		_, configured := s.Manifest.Processes[t]
+		return t != cluster.ProcessRelease && s.CommandOrigin(t) == ProcFile && (!configured || t == cluster.ProcessWeb)
+	})
+	return s, true
 }
 
 // languageImageRE matches the base images whose own command is an interactive prompt.

@@ -31,6 +31,7 @@ var languages = []language{
 	{MethodPython, "Python", slices.Concat(pythonAppFiles, pythonToolFiles), hasPythonTools},
 	{MethodDeno, "Deno", []string{"deno.json", "deno.jsonc"}, func(fsys fs.FS) bool { return Exists(fsys, "package.json") }},
 	{MethodNode, "Node", []string{"package.json"}, isPlainSite},
+	{MethodShell, "Shell", nil, nil}, // see Settings.script
 }
 
 // find returns the file in dir that identifies the language, or "".

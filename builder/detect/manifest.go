@@ -59,6 +59,7 @@ const (
 	MethodDotnet     Method = "dotnet"
 	MethodRust       Method = "rust"
 	MethodDeno       Method = "deno"
+	MethodShell      Method = "shell"
 	MethodSite       Method = "site"
 	MethodStatic     Method = "static"
 	MethodImage      Method = "image"

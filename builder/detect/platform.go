@@ -17,21 +17,21 @@ import (
 
 // WithPlatform returns s with the settings in the files of other platforms, which fill only what paas.toml and the app's own
 // settings leave open. Call it after With.
-func (s Settings) WithPlatform(fsys fs.FS) Settings {
-	if b := s.Manifest.Build; s.Legacy || b.Method == MethodImage || b.Method == MethodBuildpacks {
-		return s
+func (s Settings) WithPlatform(fsys fs.FS) (_ Settings, err error) {
+	if b := s.Manifest.Build; s.Legacy || s.Service || b.Method == MethodImage || b.Method == MethodBuildpacks {
+		return s, nil
 	}
 	s.Manifest, s.procfile = new(*s.Manifest), cluster.CloneConfig(s.procfile)
-	s.Platform = platform.Read(func(name string) ([]byte, bool, error) { return ReadSmall(fsys, name) })
+	s.Platform, err = platform.Read(func(name string) ([]byte, bool, error) { return ReadSmall(fsys, name) })
 	p := &s.Platform
 	if len(p.Files) == 0 {
-		return s
+		return s, err
 	}
 	if folder := localPath(p.Folder); folder != "" && folder != "." && IsDir(fsys, folder) {
 		p.Warn("%s is ignored, because it describes another directory; to deploy that: paas apps update --folder %s",
 			p.Files[0], format.ShellQuote(folder))
 		*p = platform.Description{Warnings: p.Warnings[len(p.Warnings)-1:]}
-		return s
+		return s, nil
 	}
 	docker := s.adoptDockerfile(fsys)
 	switch l, _, _ := languageOf(fsys); {
@@ -41,14 +41,15 @@ func (s Settings) WithPlatform(fsys fs.FS) Settings {
 	case !docker && p.Runtime == platform.Docker:
 		s.dropCommands("no Dockerfile builds the app")
 	case !docker:
-		s.adoptBuild(fsys, cmp.Or(s.Manifest.Build.Method, l.method))
+		script, _ := s.script(fsys)
+		s.adoptBuild(fsys, cmp.Or(s.Manifest.Build.Method, l.method, script.Method))
 	}
 	s.adoptProcesses(docker)
 	if p.Port < 0 || p.Port > 65535 || p.CheckPath != "" && !checkPathRE().MatchString(p.CheckPath) {
 		p.Warn("%s: the port and the health check are ignored, because one of them is not valid", p.Files[0])
 		p.Port, p.CheckPath = 0, ""
 	}
-	return s
+	return s, nil
 }
 
 var checkPathRE = cluster.Pattern(`^/[!-~]{0,200}$`)
@@ -134,6 +135,8 @@ func (s Settings) CommandOrigin(t cluster.ProcessType) string {
 	switch {
 	case s.Manifest.Processes[t].Command != "":
 		return ManifestFile
+	case s.implied.Type == t:
+		return s.implied.Origin
 	case s.Platform.Commands[t] != "":
 		return strings.Join(s.Platform.Files, ", ")
 	case t == cluster.ProcessWeb && s.ownStart:

@@ -31,9 +31,18 @@ var (
 // Migrates reports whether shell code seems to run database migrations.
 func Migrates(code string) bool { return migrationRE().MatchString(code) }
 
+// NeedsDatabase reports whether a command is certain to connect to the app's database.
+func NeedsDatabase(command string) bool { return databaseStepRE().MatchString(command) }
+
+// CallsNode reports whether shell code runs Node or one of its package managers.
+func CallsNode(code string) bool { return nodeStepRE().MatchString(code) }
+
 // adoptBuild applies the platform's settings for a generated Dockerfile.
 func (s *Settings) adoptBuild(fsys fs.FS, method Method) {
 	b, p := &s.Manifest.Build, &s.Platform
+	if p.Python && method != MethodPython {
+		p.Packages = append(p.Packages, "python-is-python3")
+	}
 	for _, name := range p.Packages {
 		if packageRE().MatchString(name) {
 			b.Packages = append(slices.Clip(b.Packages), name)
@@ -46,7 +55,7 @@ func (s *Settings) adoptBuild(fsys fs.FS, method Method) {
 		s.dropCommands("the generated Dockerfile runs the site's generator")
 		return
 	}
-	if !slices.Contains([]Method{MethodNode, MethodPython, MethodRuby, MethodDeno}, method) {
+	if !slices.Contains([]Method{MethodNode, MethodPython, MethodRuby, MethodDeno, MethodShell}, method) {
 		release := p.Commands[cluster.ProcessRelease]
 		if method == MethodPHP && release != "" {
 			delete(p.Commands, cluster.ProcessRelease)
@@ -55,7 +64,7 @@ func (s *Settings) adoptBuild(fsys fs.FS, method Method) {
 		s.dropCommands("they depend on the layout of that platform's image; to set others, add a Procfile")
 		return
 	}
-	build, migrations := splitBuild(fsys, pythonRunnerRE().ReplaceAllString(p.Build, ""))
+	build, migrations := splitBuild(fsys, method, pythonRunnerRE().ReplaceAllString(p.Build, ""))
 	if migrations != "" { // a build cannot reach the database
 		p.Commands[cluster.ProcessRelease] = strings.TrimSuffix(migrations+" && "+p.Commands[cluster.ProcessRelease], " && ")
 	}
@@ -70,20 +79,21 @@ func (s *Settings) adoptBuild(fsys fs.FS, method Method) {
 			build = ""
 		}
 	}
-	if (cluster.BuildSettings{BuildCommand: build}).Validate() != nil || method != MethodNode && nodeStepRE().MatchString(build) {
-		p.Warn("%s: the build command is ignored, because it is not one line, or needs Node", p.Files[0])
+	if (cluster.BuildSettings{BuildCommand: build}).Validate() != nil {
+		p.Warn("%s: the build command is ignored, because it is not one line", p.Files[0])
 		return
 	}
 	b.Command = cmp.Or(b.Command, build)
 }
 
 var (
-	scriptCallRE = cluster.Pattern(`^(?:npm|pnpm|yarn|bun) (?:run )?(\w+)$`)
-	nodeStepRE   = cluster.Pattern(`\b(npm|npx|pnpm|yarn) `)
+	scriptCallRE   = cluster.Pattern(`^(?:npm|pnpm|yarn|bun) (?:run )?(\w+)$`)
+	nodeStepRE     = cluster.Pattern(`(^|[\s;&|(])(node|npm|npx|pnpm|yarn|bunx?)($|[\s;&|)])`)
+	installsNodeRE = cluster.Pattern(`^(npm (ci|i|install)|(pnpm|bun) (i|install)|yarn( install)?)( --\S+)*$`)
 )
 
 // splitBuild takes the migrations and the installation of dependencies out of a build command, or out of the script that it runs.
-func splitBuild(fsys fs.FS, line string) (build, migrations string) {
+func splitBuild(fsys fs.FS, method Method, line string) (build, migrations string) {
 	code := line
 	if m := scriptRE().FindStringSubmatch(line); m != nil {
 		if data, ok, err := ReadSmall(fsys, m[1]); ok && err == nil {
@@ -97,6 +107,8 @@ func splitBuild(fsys fs.FS, line string) (build, migrations string) {
 	elsewhere := false
 	for _, step := range stepSeparatorRE().Split(strings.TrimSpace(code), -1) {
 		switch elsewhere = elsewhere || strings.HasPrefix(step, "cd "); {
+		case method != MethodNode && installsNodeRE().MatchString(step):
+			kept = append(kept, step)
 		case step == "" || !elsewhere && ownStepRE().MatchString(step):
 		case strings.HasPrefix(step, "export "):
 			kept, exports = append(kept, step), append(exports, step)

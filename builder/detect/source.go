@@ -50,11 +50,14 @@ type Settings struct {
 	DockerfileOrigin string
 	// Legacy selects the first version of the detection, with which an app keeps building as it did.
 	Legacy bool
+	// Service is set if a Compose file describes the app, so that the files of other platforms do not.
+	Service bool
 	// Platform is zero before WithPlatform.
 	Platform platform.Description
 	// Place is zero if nothing outside the app's folder may be read.
 	Place Place
 
+	implied  Implied
 	ownStart bool // the app's settings have the web command
 	keepsWeb bool // the other processes are a platform's, which has a web process too
 }

@@ -71,7 +71,7 @@ func text(fsys fs.FS, pattern string) (content, name string) {
 
 var (
 	commentRE = cluster.Pattern(`(?m)^\s*(#|//).*$|^.*// indirect$|"devDependencies"\s*:\s*\{[^}]*\}`)
-	sqliteRE  = cluster.Pattern(`"(better-)?sqlite3"\s*:|provider\s*=\s*"sqlite"|backends\.sqlite3|adapter:\s*sqlite3|` +
+	sqliteRE  = cluster.Pattern(`"(better-)?sqlite3"\s*:|jdbc:sqlite:[^:]|provider\s*=\s*"sqlite"|backends\.sqlite3|adapter:\s*sqlite3|` +
 		`'DB_CONNECTION',\s*'sqlite'|/(go-)?sqlite3? v|ecto_sqlite3|sqlite:///[^:]|sqlite3\.connect\(|rusqlite|Core\.Sqlite`)
 	mixAppRE  = cluster.Pattern(`\bapp:\s*:(\w+)`)
 	releaseRE = cluster.Pattern(`defmodule ([\w.]+) do`)
@@ -82,7 +82,7 @@ var (
 // sqliteUser returns a file which shows that the app uses SQLite, or "".
 func sqliteUser(fsys fs.FS) string {
 	for _, pattern := range []string{"prisma/schema.prisma", "package.json", "*/settings.py", "*/settings/base.py", "config/database.*",
-		"go.mod", "mix.exs", "Cargo.toml", "*.csproj", "app.py", "main.py", "config.py", ".env"} {
+		"go.mod", "mix.exs", "Cargo.toml", "*.csproj", "app.py", "main.py", "config.py", ".env", "src/main/resources/application.*"} {
 		if content, name := text(fsys, pattern); sqliteRE().MatchString(content) {
 			return format.OneLine(name)
 		}
@@ -102,6 +102,14 @@ func migrationCommand(fsys fs.FS) string {
 		return "php artisan migrate --force"
 	case has("package.json") && has("prisma/migrations/*/migration.sql"):
 		return "npx prisma migrate deploy"
+	case has("drizzle.config.*") && (has("*/meta/_journal.json") || has("*/*/meta/_journal.json") || has("*/*/*/meta/_journal.json")):
+		return "npx drizzle-kit migrate"
+	case has("knexfile.*") && (has("migrations/*") || has("*/migrations/*")):
+		return "npx knex migrate:latest"
+	case has("migrations/alembic.ini") && has("migrations/versions/*.py"):
+		return "flask db upgrade"
+	case has("alembic.ini") && (has("*/versions/*.py") || has("*/*/versions/*.py")):
+		return "alembic upgrade head"
 	case has("priv/repo/migrations/[0-9]*.exs"):
 		return ectoMigration(fsys)
 	}

@@ -2,12 +2,15 @@ package plan
 
 import (
 	"io/fs"
+	"strings"
 
 	"paas/builder/detect"
 	"paas/cluster"
 )
 
 var hostVariableRE = cluster.Pattern(`\b(RENDER_EXTERNAL_(HOSTNAME|URL)|RAILWAY_(PUBLIC_DOMAIN|STATIC_URL)|FLY_APP_NAME)\b`)
+
+var localHostsRE = cluster.Pattern(`(?m)^ALLOWED_HOSTS *= *\[(\s*["'](localhost|[\d.]+)["'],?)*\s*\]\s*$`)
 
 // adviseOnHost warns a new app of what it expects from another platform, beyond that platform's config file.
 func (p *Plan) adviseOnHost(fsys fs.FS, app App) {
@@ -20,6 +23,12 @@ func (p *Plan) adviseOnHost(fsys fs.FS, app App) {
 			p.warn("%s reads a variable that another platform sets; if the app needs it: paas config set %s=…",
 				cluster.Quote(file), hostVariableRE().FindString(content))
 		}
+	}
+	if settings, file := text(fsys, "*/settings.py"); strings.Count(settings, "ALLOWED_HOSTS") == 1 && localHostsRE().MatchString(settings) {
+		p.warn("%s allows only local hosts, so Django responds with 400; add the app's domain to ALLOWED_HOSTS", cluster.Quote(file))
+	}
+	if site := p.Found.Method == detect.MethodStatic || p.Recipe != nil && p.Recipe.Site; site && detect.IsFile(fsys, "Caddyfile") {
+		p.warn("the Caddyfile is not used; put its rules into _redirects and _headers, or add a Dockerfile: paas help static-sites")
 	}
 	for _, pair := range [][2]string{{"vercel.json", "api"}, {"netlify.toml", "netlify/functions"}} {
 		if detect.IsFile(fsys, pair[0]) && detect.IsDir(fsys, pair[1]) && p.Found.Method != detect.MethodDockerfile && p.Settings.WebCommand() == "" {

@@ -21,7 +21,7 @@ type App struct {
 	// Detection is the version of the rules that its current release was built with, unless paas.toml names another. 0 is
 	// the first.
 	Detection int
-	// Service is set if a Compose file describes the app, so that the files of other platforms do not.
+	// Service is set if a Compose file describes the app.
 	Service bool
 	// Released, Linked and Mounts are set if it has a release, a link or a volume.
 	Released, Linked, Mounts bool
@@ -51,6 +51,9 @@ func Make(fsys fs.FS, s detect.Settings, app App) (*Plan, error) {
 	}
 	if err == nil && !app.Service {
 		p.Warnings = append(p.Warnings, p.Settings.DockerfileAdvice(fsys, p.Found)...)
+		if p.Recipe != nil {
+			fsys, _ = fs.Sub(fsys, p.Recipe.Dir()) // the recipe has read it
+		}
 		p.adviseOnData(fsys, app)
 		p.adviseOnHost(fsys, app)
 	}
@@ -58,8 +61,9 @@ func Make(fsys fs.FS, s detect.Settings, app App) (*Plan, error) {
 }
 
 func decide(fsys fs.FS, s detect.Settings, app App) (p *Plan, err error) {
-	if !app.Service {
-		s = s.WithPlatform(fsys)
+	s.Service = app.Service
+	if s, err = s.WithPlatform(fsys); err != nil {
+		return &Plan{Settings: s}, err
 	}
 	if p = (&Plan{Settings: s, Warnings: slices.Clone(s.Platform.Warnings)}); !s.Legacy {
 		p.Detection = schema.LatestDetection
@@ -71,6 +75,10 @@ func decide(fsys fs.FS, s detect.Settings, app App) (p *Plan, err error) {
 	if p.Found = found; rival != "" {
 		p.warn("%s", rival)
 	}
+	if without, managed := s.WithoutManagedProcfile(fsys, found); managed {
+		p.Settings = without
+		p.note("the Dockerfile's CMD runs the Procfile, so all of its processes share one container")
+	}
 	if s.AppJSON != nil {
 		p.Warnings = append(p.Warnings, s.AppJSON.Warnings...)
 	}
@@ -78,6 +86,7 @@ func decide(fsys fs.FS, s detect.Settings, app App) (p *Plan, err error) {
 		if p.Recipe, err = recipe.For(fsys, s, app.Name, found.Method); err != nil {
 			return p, err
 		}
+		p.Settings = s.WithImplied(p.Recipe.Implied)
 		if version := p.Recipe.Release.Describe(); version != "" {
 			p.note("%s", version)
 		}
@@ -160,8 +169,13 @@ func (p *Plan) offer(newer *Plan) {
 	}
 }
 
-// Tree is like Make for the app in a folder of a repository, which has no release yet. The folder is in the Place of its Settings.
+// Tree is like App.Tree for a new app.
 func Tree(tree fs.FS, folder string, own cluster.BuildSettings) (*Plan, error) {
+	return App{Name: "app", Detection: schema.LatestDetection}.Tree(tree, folder, own)
+}
+
+// Tree is like Make for a folder of a repository. The folder is in the Place of the plan's Settings.
+func (app App) Tree(tree fs.FS, folder string, own cluster.BuildSettings) (*Plan, error) {
 	folder, err := detect.Folder(tree, folder)
 	if err != nil {
 		return &Plan{}, err
@@ -176,5 +190,5 @@ func Tree(tree fs.FS, folder string, own cluster.BuildSettings) (*Plan, error) {
 	}
 	s, _ = s.With(own) // the build shows the warnings
 	s.Place = detect.Place{Tree: tree, Folder: folder}
-	return Make(fsys, s, App{Name: "app", Detection: schema.LatestDetection})
+	return Make(fsys, s, app)
 }

@@ -68,3 +68,35 @@ func TestAnImageHasWhatItsAppCalls(t *testing.T) {
 			`pages/ ./pages/|app.yml ./|!lib/ |!secret|not copied into the image: "bin"`},
 	}.run(t)
 }
+
+func TestScriptsRunWithoutAManifest(t *testing.T) {
+	cases{
+		"start.sh":                {tree{"start.sh": "#!/bin/zsh\n./serve"}, "Shell app|web runs: zsh start.sh|curl zsh"},
+		"Railpack's command":      {tree{"run.sh": "", "railpack.json": `{"deploy": {"startCommand": "./run.sh"}}`}, "Shell app|web=[./run.sh]"},
+		"one that starts Compose": {tree{"start.sh": "docker compose up", "compose.yaml": ""}, "refused: cannot deploy compose.yaml"},
+		"one next to a site":      {tree{"start.sh": "", "index.html": ""}, "Static site"},
+		"a bot":                   {tree{"bot.py": ""}, "worker=[python bot.py]|!web="},
+		"a managed Procfile": {tree{"Dockerfile": "FROM x\nCMD [\"bin/boot\"]", "bin/boot": "load 'Procfile'",
+			"Procfile": "web: a\nworker: b\nrelease: c"}, "web=[]|!worker=|release=[c]|!replaces"},
+	}.run(t)
+}
+
+func TestMigrationsLeaveTheBuildScript(t *testing.T) {
+	app := tree{"package.json": `{"devDependencies": {"prisma": "6"}, "scripts": {"start": "node a.js",
+		"prebuild": "npm run migrate", "migrate": "prisma migrate deploy", "build": "npx prisma db seed && tsc", "x": "prisma db push"}}`}
+	cases{
+		"in their order": {app, "release runs: prisma migrate deploy && npx prisma db seed (moved|" +
+			`"migrate":"true"}|RUN cp /tmp/package.json .|keeping all devDependencies`},
+		"not with a release command": {app.with("Procfile", "release: own"), "release=[own]|!/tmp/package.json"},
+		"not in version 1":           {app.with("paas.toml", "build.detection = 1"), "!release=|!/tmp/package.json"},
+	}.run(t)
+}
+
+func TestABuildCommandGetsNode(t *testing.T) {
+	app := goApp.with("ui/package.json", `{"scripts": {"build": "vite build"}}`, "ui/.nvmrc", "22", "Makefile", "TAGS = sqlite_fts5")
+	cases{
+		"suggested": {app, `command = "cd ui && npm install --include=dev && npm run build"|!node:|timetzdata,sqlite_fts5`},
+		"set":       {app.with("paas.toml", "build.command = 'cd ui && npm run build'"), "--from=node:22-slim|--from=build /src/ui/|!does not run"},
+		"Railway's": {django.with("railway.toml", "build.buildCommand = 'npm ci && npm run css'"), "--from=node:|sh -c 'npm ci && npm run css'"},
+	}.run(t)
+}

@@ -34,6 +34,8 @@ type Description struct {
 	// Build may also install dependencies.
 	Build    string
 	Packages []string
+	// Python is set if the app needs that, whatever its own language is.
+	Python bool
 	// Versions has the versions of tools such as "node".
 	Versions map[string]string
 	// Output is the directory with the files of a static site, and SinglePage is set if unknown paths get its index page.
@@ -66,7 +68,7 @@ func files() []file {
 	return []file{
 		{"fly.toml", "Fly", fly},
 		{"railway.json", "Railway", railway}, {"railway.toml", "Railway", railway},
-		{"railpack.json", "Railway", railpack}, {"nixpacks.toml", "Railway", nixpacks},
+		{"railpack.json", "Railway", railpack}, {"nixpacks.toml", "Railway", nixpacks}, {"Staticfile", "Railway", staticfile},
 		{"render.yaml", "Render", render},
 		{"heroku.yml", "Heroku", heroku},
 		{"netlify.toml", "Netlify", netlify},
@@ -82,8 +84,9 @@ func Files() (names []string) {
 	return names
 }
 
-// Read translates the files of the first platform that has any. A file that is not valid causes only a warning.
-func Read(open func(name string) (text []byte, exists bool, err error)) Description {
+// Read translates the files of the first platform that has any. It fails if one of those is not valid, because the app would
+// otherwise go live without its commands.
+func Read(open func(name string) (text []byte, exists bool, err error)) (Description, error) {
 	d := Description{Args: map[string]string{}, Versions: map[string]string{}, Commands: map[cluster.ProcessType]string{},
 		Env: map[string]string{}}
 	chosen := ""
@@ -101,8 +104,8 @@ func Read(open func(name string) (text []byte, exists bool, err error)) Descript
 			err = decode(f.name, string(text), &content)
 		}
 		if err != nil {
-			d.Warn("%s is ignored, because it cannot be read: %.200s", f.name, plain.Line(err.Error()))
-			continue
+			return Description{}, cluster.Errorf(cluster.KindBuildFailed, "platform", "invalid %s", f.name).
+				Because("%.200s", plain.Line(err.Error())).WithHint("correct or remove the file, commit and push again")
 		}
 		root := value{content: content, used: map[string]bool{}}
 		root.skip("$schema")
@@ -112,18 +115,24 @@ func Read(open func(name string) (text []byte, exists bool, err error)) Descript
 			d.Warn("%s: not translated: %.400s", f.name, plain.Line(strings.Join(rest, ", ")))
 		}
 	}
-	return d
+	return d, nil
 }
 
-// commentRE matches a JSON string as its group, or a comment. Railpack allows comments.
-var commentRE = cluster.Pattern(`("(?:[^"\\]|\\.)*")|//.*|(?s:/\*.*?\*/)`)
+// These match a JSON string as their first group, or what Railpack allows beyond JSON.
+var (
+	commentRE   = cluster.Pattern(`("(?:[^"\\]|\\.)*")|//.*|(?s:/\*.*?\*/)`)
+	lastCommaRE = cluster.Pattern(`("(?:[^"\\]|\\.)*")|,(\s*[]}])`)
+)
 
 func decode(name, text string, into *map[string]any) error {
 	switch {
+	case strings.TrimSpace(text) == "":
+		return nil
 	case strings.HasSuffix(name, ".toml"):
 		return tomlfile.Decode(text, into)
 	case strings.HasSuffix(name, ".json"):
-		return json.Unmarshal([]byte(commentRE().ReplaceAllString(text, "$1")), into)
+		text = lastCommaRE().ReplaceAllString(commentRE().ReplaceAllString(text, "$1"), "$1$2")
+		return json.Unmarshal([]byte(text), into)
 	}
 	return yamlfile.Decode(text, into)
 }

@@ -15,10 +15,11 @@ type (
 )
 
 func readFiles(files table) Description {
-	return Read(func(name string) ([]byte, bool, error) {
+	d, _ := Read(func(name string) ([]byte, bool, error) {
 		text, ok := files[name]
 		return []byte(text), ok, nil
 	})
+	return d
 }
 
 var translations = map[string]struct {
@@ -46,9 +47,9 @@ var translations = map[string]struct {
 	"railpack.json": {`{"provider": "node", "packages": {"node": "22", "python": "3"}, // a comment
 		"deploy": {"aptPackages": ["...", "ffmpeg"], "startCommand": "get http://x"}}`,
 		Description{Runtime: Native, Versions: table{"node": "22"}, Packages: []string{"ffmpeg"}, Commands: commands{"web": "get http://x"},
-			Warnings: []string{"railpack.json: not translated: packages.python"}}},
+			Python: true}},
 	"nixpacks.toml": {"phases.setup.nixPkgs = ['...', 'python311', 'caddy']\nphases.build.cmds = ['a', 'b']\nstart.cmd = 'caddy run'",
-		Description{Runtime: Native, Versions: table{"python": "3.11"}, Build: "a && b",
+		Description{Runtime: Native, Versions: table{"python": "3.11"}, Build: "a && b", Python: true,
 			Warnings: []string{"nixpacks.toml: not translated: phases.setup.nixPkgs[2], start"}}},
 	"render.yaml": {`{databases: [{name: db}], services: [{type: keyvalue}, {type: worker, runtime: node, startCommand: work},
   {type: web, runtime: node, startCommand: serve, disk: {mountPath: /data}, envVars: [{key: NODE_VERSION, value: 20},
@@ -77,9 +78,9 @@ func TestEachFileIsTranslatedAndItsRestIsNamed(t *testing.T) {
 	}
 }
 
-func TestOnlyTheFirstPlatformWithAValidFileCounts(t *testing.T) {
-	d := readFiles(table{"fly.toml": "[", "railway.toml": "deploy.startCommand = 'a'", "nixpacks.toml": "start.cmd = 'b'", "vercel.json": "{}"})
-	if len(d.Files) != 2 || d.Commands["web"] != "a" || len(d.Warnings) != 2 {
+func TestOnlyTheFirstPlatformCounts(t *testing.T) {
+	d := readFiles(table{"railway.toml": "deploy.startCommand = 'a'", "nixpacks.toml": "start.cmd = 'b'", "vercel.json": "{"})
+	if len(d.Files) != 2 || d.Commands["web"] != "a" || len(d.Warnings) != 1 {
 		t.Errorf("got %+v", d)
 	}
 }

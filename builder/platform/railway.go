@@ -14,6 +14,12 @@ func railway(d *Description, f value) {
 		f.skip("deploy.numReplicas")
 	}
 	d.ReplacesEntrypoint = true
+	railwaySettings(d, f.at("environments.production"))
+	railwaySettings(d, f)
+}
+
+// railwaySettings fills what is not set yet.
+func railwaySettings(d *Description, f value) {
 	d.Dockerfile = cmp.Or(d.Dockerfile, f.at("build.dockerfilePath").text())
 	d.Build = cmp.Or(d.Build, f.at("build.buildCommand").text())
 	d.CheckPath = cmp.Or(d.CheckPath, f.at("deploy.healthcheckPath").text())
@@ -29,6 +35,7 @@ func railpack(d *Description, f value) {
 			d.Versions[tool] = f.at("packages." + tool).text()
 		}
 	}
+	d.Python = f.at("packages.python").text() != ""
 	d.Packages = slices.Concat(d.Packages, f.at("buildAptPackages").texts(), f.at("deploy.aptPackages").texts())
 	d.setVariables(f.at("deploy.variables"))
 	d.setBuilderCommands(f.at("steps.build.commands"), f.at("deploy.startCommand"))
@@ -40,7 +47,10 @@ func nixpacks(d *Description, f value) {
 		if m := nixLanguageRE().FindStringSubmatch(p.peek()); m != nil && m[1] != "" {
 			d.Versions["node"] = m[1]
 		} else if m != nil {
-			d.Versions["python"] = "3." + m[2]
+			d.Python = true
+			if m[2] != "" {
+				d.Versions["python"] = "3." + m[2]
+			}
 		} else if p.peek() == "ffmpeg" { // most other names differ in Debian
 			d.Packages = append(d.Packages, p.peek())
 		} else if p.peek() != "..." {
@@ -52,7 +62,7 @@ func nixpacks(d *Description, f value) {
 	d.setBuilderCommands(f.at("phases.build.cmds"), f.at("start.cmd"))
 }
 
-var nixLanguageRE = cluster.Pattern(`^(?:nodejs[_-](\d+)|python3(\d+))`)
+var nixLanguageRE = cluster.Pattern(`^(?:nodejs[_-](\d+)|python3(\d*)(?:Full)?$)`)
 
 // setBuilderCommands translates the commands in the file of one of Railway's builders, which a Dockerfile replaces.
 func (d *Description) setBuilderCommands(build, start value) {

@@ -26,3 +26,14 @@ func vercel(d *Description, f value) {
 	f.skip(siteRules + " version name framework devCommand github git regions public")
 	d.Runtime, d.Build, d.Output = Native, f.at("buildCommand").text(), f.at("outputDirectory").text()
 }
+
+// staticfile translates the file of Railpack and of Cloud Foundry.
+func staticfile(d *Description, f value) {
+	d.Output = f.at("root").text()
+	for _, v := range []value{f.at("index_fallback"), f.at("pushstate")} {
+		if v.peek() == "true" || v.peek() == "enabled" {
+			d.SinglePage = true
+			v.use()
+		}
+	}
+}

@@ -38,11 +38,11 @@ func planAssets(src source, dir string) (*assets, error) {
 			"no %s lock file found", m[1]).
 			WithHint("generate and commit it: " + m[1] + " install")
 	}
-	bases, _, err := nodeBases(src, p, false)
+	release, err := nodeRelease(src, p)
 	if err != nil {
 		return nil, err
 	}
-	a.image = bases[0].Run
+	a.image = src.suitNode(release, p).bases("node", false)[0].Run
 	if dir == "." && !p.readsTree() {
 		a.files = a.tool.copies(src, nil)
 	}
@@ -54,6 +54,7 @@ func planAssets(src source, dir string) (*assets, error) {
 
 // node adds Node and the app's package manager to a stage.
 func (a *assets) node(d *dockerfile) {
+	d.node = nil
 	d.line("COPY --from=%s /usr/local/bin/node /usr/local/bin/", a.image)
 	d.line("COPY --from=%s /usr/local/lib/node_modules /usr/local/lib/node_modules", a.image)
 	d.run("ln -s ../lib/node_modules/npm/bin/npm-cli.js /usr/local/bin/npm && ln -s ../lib/node_modules/npm/bin/npx-cli.js /usr/local/bin/npx")

@@ -13,6 +13,7 @@ type dockerfile struct {
 	Options
 	system    system
 	command   string   // see buildCommand
+	node      *assets  // is nil unless command needs Node, and the stage lacks it
 	member    string   // see Recipe
 	web       []string // the command of the image, once it is written
 	text      strings.Builder
@@ -72,6 +73,9 @@ func (s source) buildCommand() string {
 
 // runBuildCommand writes the app's own build command, if it has one.
 func (d *dockerfile) runBuildCommand() {
+	if d.node != nil {
+		d.node.node(d)
+	}
 	if d.command != "" {
 		d.runWithConfig(d.command)
 	}

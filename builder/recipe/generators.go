@@ -56,7 +56,8 @@ func (s *generatedSite) buildStage(d *dockerfile) {
 	d.runWithConfig(s.build)
 }
 
-// planHugo uses the image of Go, which Hugo needs for themes that are modules. It compiles a version that has no download.
+// planHugo uses the image of Go, which Hugo needs for themes that are modules. It compiles a version whose download
+// is missing or does not match its checksum.
 func (s *generatedSite) planHugo(src source, r *Recipe) (err error) {
 	wanted := src.toolVersion("hugo")
 	version := cmp.Or(versionRE().FindString(wanted.text), defaultHugo)
@@ -65,8 +66,11 @@ func (s *generatedSite) planHugo(src source, r *Recipe) (err error) {
 	}
 	r.Bases, r.Release = []Base{{Build: goImage}}, Release{Language: "Hugo", Version: version, File: wanted.file}
 	s.setup = func(d *dockerfile) {
-		d.run("curl -fsSL https://github.com/gohugoio/hugo/releases/download/v"+version+"/hugo_extended_"+version+
-			"_linux-$(go env GOARCH).tar.gz | tar -xz -C /usr/local/bin hugo \\\n"+
+		archive := "hugo_extended_" + version + "_linux-$(go env GOARCH).tar.gz"
+		d.run("cd /tmp && at=https://github.com/gohugoio/hugo/releases/download/v"+version+" \\\n"+
+			"    && curl -fsSLO $at/"+archive+" \\\n"+
+			"    && curl -fsSL $at/hugo_"+version+"_checksums.txt | sha256sum -c --ignore-missing \\\n"+
+			"    && tar -xzf "+archive+" -C /usr/local/bin hugo \\\n"+
 			"    || GOBIN=/usr/local/bin GOTOOLCHAIN=auto go install -tags extended github.com/gohugoio/hugo@v"+version,
 			"/go/pkg/mod", "/root/.cache/go-build")
 	}

@@ -57,8 +57,12 @@ func (g *goApp) findData(src, context source, member string) {
 }
 
 func (g *goApp) copyData(d *dockerfile) {
+	from := ""
+	if g.generated {
+		from = "--from=build /src/"
+	}
 	for _, dir := range g.folders {
-		d.line("COPY --chown=65534:65534 %s/ ./%s/", path.Join(d.member, dir), dir)
+		d.line("COPY --chown=65534:65534 %s/ ./%s/", from+path.Join(d.member, dir), dir)
 	}
 	var files []string
 	for _, name := range g.files {

@@ -14,18 +14,20 @@ import (
 
 // goApp is the build plan for a Go module: static binaries in a scratch image.
 type goApp struct {
-	name     string   // of the module, or of the app in a workspace
-	modules  []string // folders with a go.mod that the build reads; "." is the root
-	work     bool     // a go.work joins them
-	download bool     // it needs modules that are not in the tree
-	c        bool     // a module is written in C, or the app installs headers
-	headers  []string // Debian packages that those modules compile against
-	mains    []goMain // the main packages to build
-	web      string   // the binary of the web process; "" if the settings define web
-	folders  []string // data folders that are copied with the binaries
-	files    []string // likewise
-	shell    bool     // a command needs one
-	notes    []string
+	name      string   // of the module, or of the app in a workspace
+	modules   []string // folders with a go.mod that the build reads; "." is the root
+	work      bool     // a go.work joins them
+	download  bool     // it needs modules that are not in the tree
+	c         bool     // a module is written in C, or the app installs headers
+	headers   []string // Debian packages that those modules compile against
+	mains     []goMain // the main packages to build
+	web       string   // the binary of the web process; "" if the settings define web
+	folders   []string // data folders that are copied with the binaries
+	files     []string // likewise
+	shell     bool     // a command needs one
+	tags      string   // further build tags, each after a comma
+	generated bool     // the build command may write into the data folders
+	notes     []string
 }
 
 const goImage = "golang:1-trixie"
@@ -36,6 +38,7 @@ type goMain struct{ dir, name string }
 var (
 	goMainRE    = cluster.Pattern(`(?m)^package main\b`)
 	goIgnoreRE  = cluster.Pattern(`(?m)^//go:build ignore\b`)
+	sqliteTagRE = cluster.Pattern(`\b(sqlite_(foreign_keys|fts5|math_functions)|fts5)\b`)
 	goMajorRE   = cluster.Pattern(`^v[0-9]+$`)
 	shellWordRE = cluster.Pattern(`^[A-Za-z0-9_][A-Za-z0-9_.@+-]*$`)
 )
@@ -66,6 +69,12 @@ func planGo(src source) (*Recipe, error) {
 		}
 	}
 	g.findData(src, context, member)
+	if !src.settings.Legacy {
+		g.generated = src.buildCommand() != ""
+		for _, tag := range slices.Compact(slices.Sorted(slices.Values(sqliteTagRE().FindAllString(src.text("Makefile")+src.text("makefile"), 20)))) {
+			g.tags += "," + tag
+		}
+	}
 	g.shell = !src.settings.Legacy && g.needsShell(src)
 	if g.shell {
 		g.notes = append(g.notes, "the image has a shell, because a command needs one")
@@ -248,7 +257,7 @@ func (g *goApp) write(d *dockerfile) {
 	d.fromWithPackages(d.Base.Build, "build", g.headers...)
 	d.line("WORKDIR /src")
 	// Go finds the zone of TZ in the embedded database, but not in ZONEINFO. That serves apps that set their own GOFLAGS.
-	d.line("ENV CGO_ENABLED=%d GOTOOLCHAIN=auto GOFLAGS=-tags=timetzdata", map[bool]int{true: 1}[g.c])
+	d.line("ENV CGO_ENABLED=%d GOTOOLCHAIN=auto GOFLAGS=-tags=timetzdata%s", map[bool]int{true: 1}[g.c], g.tags)
 	d.run("mkdir -p /out/etc/ssl/certs && install -d -m 1777 /out/tmp && cp /usr/local/go/lib/time/zoneinfo.zip /out/etc/ \\\n" +
 		"    && if [ -f /etc/ssl/certs/ca-certificates.crt ]; then cp /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/; fi \\\n" +
 		"    && install -d -o 65534 -g 65534 /out/app")
@@ -262,7 +271,9 @@ func (g *goApp) write(d *dockerfile) {
 	if d.member != "" && d.command != "" {
 		d.command = "cd ./" + d.member + " && " + d.command
 	}
-	d.runBuildCommand()
+	if d.runBuildCommand(); g.generated {
+		d.run("find . -name node_modules -prune -exec rm -rf {} +")
+	}
 	d.install(g.build(), false, "/go/pkg/mod", "/root/.cache/go-build") // downloads modules that were evicted from the cache
 	if scratch {
 		d.from("scratch", "")

@@ -27,6 +27,7 @@ type nodeApp struct {
 	build        []string // commands that build the app
 	start        []string // nil if the settings define web, and for sites
 	site         framework
+	implied      detect.Implied
 	serverEnv    string
 	npmEnv       string   // npm's variables, as arguments of ENV
 	libraries    []string // Debian packages of the last stage
@@ -41,6 +42,8 @@ type nodeApp struct {
 	needsTool bool
 	// keepsDevelopment is set if a process needs a package of devDependencies.
 	keepsDevelopment bool
+	// reinstalls is set if the build removes node_modules, so that no cache can be mounted there.
+	reinstalls bool
 	// keepsPackages is set if the build writes nothing into node_modules that the app needs.
 	keepsPackages bool
 }
@@ -94,6 +97,7 @@ func (p packageJSON) readsTree() bool {
 
 var (
 	localPackageRE = cluster.Pattern(`^(file|link|portal):`)
+	reinstallRE    = cluster.Pattern(`\bnpm ci\b|\b(rm -\w+|rimraf) node_modules`)
 	// compilersRE matches build scripts that call only programs which do not modify node_modules.
 	compilersRE = cluster.Pattern(`^((tsc|tsc-alias|tsup|esbuild|(next|nest|vite|astro|react-router) build|remix vite:build)( [\w ./=:-]*)?(&& *|$))+$`)
 	// barePathRE matches paths that need no quoting in a Dockerfile.
@@ -123,18 +127,20 @@ func planNode(src source) (*Recipe, error) {
 		return nil, err
 	}
 	n.planPrisma(p)
+	n.moveMigrations(p)
 	n.checkProcesses(p)
 	n.npmEnv, n.needsTool = n.npmVariables(p), n.callsTool(p)
 	n.planRuntime(p)
-	bases, release, err := nodeBases(n.src, p, n.install)
+	release, err := nodeRelease(n.src, p)
 	if err == nil && release.File == "" {
-		bases, release, err = nodeBases(n.root, root, n.install)
+		release, err = nodeRelease(n.root, root)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return w.adopt(&Recipe{Bases: bases, Release: release, Notes: n.notes, Warnings: append(n.tool.warnings(n.root, root), n.warnings...),
-		Site:    n.site.output != "",
+	release = n.root.suitNode(release, p)
+	return w.adopt(&Recipe{Bases: release.bases("node", n.install), Release: release, Notes: n.notes,
+		Warnings: append(n.tool.warnings(n.root, root), n.warnings...), Site: n.site.output != "", Implied: n.implied,
 		Bundles: len(n.build) > 0, write: n.write, test: n.writeTest}), nil
 }
 
@@ -211,6 +217,7 @@ func (n *nodeApp) planInstall(p packageJSON) error {
 func (n *nodeApp) planBuild(p packageJSON, f framework) {
 	n.keepsPackages = f.adapter == "" && n.src.buildCommand() == "" && compilersRE().MatchString(p.Scripts["build"]) &&
 		p.Scripts["prebuild"]+p.Scripts["postbuild"]+p.Scripts["heroku-prebuild"]+p.Scripts["heroku-postbuild"] == ""
+	n.reinstalls = slices.ContainsFunc(p.linesOf(strings.Join(n.build, ";")), reinstallRE().MatchString)
 	if len(n.build) == 0 && f.build != "" {
 		n.build = []string{n.binary(f.build)}
 	}

@@ -45,6 +45,9 @@ func (n *nodeApp) planRuntime(p packageJSON) {
 		return
 	}
 	n.runTools = n.missingTools(p, n.processLines())
+	if slices.Index(n.start, "srvx") == 0 && !p.has("srvx") {
+		n.runTools = append(n.runTools, "npm install -g srvx@0.11")
+	}
 	n.needsTool = n.needsTool || n.tool.name == "bun" && bunCommandRE().MatchString(strings.Join(n.processLines(), ";"))
 	n.puppeteer, n.playwright = p.Dependencies["puppeteer"] != nil, p.Dependencies["playwright"] != nil && n.install
 	if n.puppeteer {

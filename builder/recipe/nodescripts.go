@@ -138,7 +138,7 @@ func (n *nodeApp) processLines() []string {
 	if len(start) == 3 && start[0] == "/bin/sh" {
 		start = start[2:]
 	}
-	return append(n.src.settings.Commands(), strings.Join(start, " "))
+	return append(n.src.settings.Commands(), n.implied.Command, strings.Join(start, " "))
 }
 
 // callsTool reports whether a process calls the package manager, itself or through a script.

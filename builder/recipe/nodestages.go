@@ -164,7 +164,7 @@ func (n *nodeApp) installStep(d *dockerfile, all, onlyModules bool) {
 
 // buildCaches returns the cache folders of build tools that compare by content.
 func (n *nodeApp) buildCaches() []string {
-	if !n.install {
+	if !n.install || n.reinstalls {
 		return nil
 	}
 	if strings.Contains(n.src.text("package.json"), `"next"`) {

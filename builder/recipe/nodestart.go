@@ -42,8 +42,8 @@ func (n *nodeApp) planStart(p packageJSON) error {
 	case development && parts.beside != "":
 		n.start, f.output, f.build, n.runsStart = detect.Argv(withoutWatcher(parts.beside, entry)), "", "", true
 	case known && f.start != "" && f.output == "":
-		if err := n.checkServerBuild(p, f); err != nil {
-			return err
+		if f.foreign != "" {
+			return foreignAdapter(f.foreign)
 		}
 		n.start = detect.Argv(f.start)
 	case files:
@@ -78,6 +78,11 @@ func (n *nodeApp) framework(p packageJSON) (framework, bool) {
 	f, known := frameworkOf(n.src, p)
 	if n.member != "" && f.start == nextStandalone {
 		f.start, f.finish = "next start", ""
+	}
+	version, _ := p.Dependencies[f.dependency].(string)
+	if f.dependency == "@tanstack/react-start" && !n.src.settings.Legacy && !inRange(version, "< 1.132") &&
+		!strings.Contains(n.src.text("package.json"), "nitro") { // without Nitro, it builds only a handler
+		f.start = "srvx --prod -s ../client dist/server/server.js"
 	}
 	return f, known
 }
@@ -155,20 +160,6 @@ func (n *nodeApp) buildsServer(p packageJSON) bool {
 func checkMain(main string) string {
 	return "{ [ -e " + main + " ] || [ -e " + main + ".js ] || { echo 'the build did not make " + main +
 		`: correct "main" in package.json, or add a start script' >&2; exit 1; }; }`
-}
-
-// checkServerBuild fails if a framework is not set up to build a server for Node. TanStack Start came with Nitro before 1.132.
-func (n *nodeApp) checkServerBuild(p packageJSON, f framework) error {
-	const tanStack = "@tanstack/react-start"
-	version, _ := p.Dependencies[tanStack].(string)
-	switch {
-	case f.foreign != "":
-		return foreignAdapter(f.foreign)
-	case f.dependency != tanStack || n.src.settings.Legacy || inRange(version, "< 1.132") || strings.Contains(n.src.text("package.json"), "nitro"):
-		return nil
-	}
-	return detect.Failed("package.json", "TanStack Start builds no server for Node without Nitro").
-		WithHint("run: npm install nitro\nadd nitro() from nitro/vite to the plugins in vite.config.ts, commit and push again")
 }
 
 // foreignAdapter returns the error for a SvelteKit app that is built for another platform.

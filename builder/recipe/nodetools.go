@@ -122,7 +122,7 @@ func toolOf(src source, p packageJSON) nodeTool {
 	if m := packageManagerRE().FindStringSubmatch(p.PackageManager); m != nil {
 		versions[m[1]] = m[2]
 	}
-	tools := slices.DeleteFunc([]nodeTool{src.pnpm(versions["pnpm"]), bunTool("bun.lock"), bunTool("bun.lockb"),
+	tools := slices.DeleteFunc([]nodeTool{src.pnpm(cmp.Or(versions["pnpm"], src.enginePnpm(p))), bunTool("bun.lock"), bunTool("bun.lockb"),
 		src.yarn(versions["yarn"]),
 		npmTool("package-lock.json"), npmTool("npm-shrinkwrap.json")}, func(t nodeTool) bool { return !detect.Exists(src, t.lock) })
 	tools = append(tools, npmTool(""))
@@ -138,6 +138,16 @@ func (t nodeTool) warnings(src source, p packageJSON) []string {
 	return []string{fmt.Sprintf("package.json line %d: installing with %s because no %s lock file was found: run "+
 		"%[3]s install, and commit the lock file",
 		src.line("package.json", `"packageManager"`), t.name, m[1])}
+}
+
+var onePnpmRE = cluster.Pattern(`^(?:(\d+\.\d+\.\d+)|[~^]?(\d+)[.\dx]*|>= ?(1[1-9])[.\d]*)$`)
+
+// enginePnpm returns the version in engines.pnpm, because no other installs the app. It returns "" for a wide range.
+func (s source) enginePnpm(p packageJSON) string {
+	if m := onePnpmRE().FindStringSubmatch(p.engine("pnpm")); m != nil && !s.settings.Legacy {
+		return cmp.Or(m[1:]...)
+	}
+	return ""
 }
 
 func (s source) pnpm(version string) nodeTool {

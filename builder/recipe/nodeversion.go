@@ -11,22 +11,22 @@ import (
 var nodeCodenames = map[string]string{"erbium": "12", "fermium": "14", "gallium": "16", "hydrogen": "18", "iron": "20",
 	"jod": "22", "krypton": "24"}
 
-// nodeBases chooses the images for the requested version: the newest LTS release that satisfies both engines.node and
+// nodeRelease chooses the newest LTS release that satisfies both engines.node and
 // the files of version managers.
-func nodeBases(src source, p packageJSON, compilers bool) ([]Base, Release, error) {
-	var engines struct {
-		Node string `json:"node"`
-	}
-	_ = json.Unmarshal(p.Engines, &engines) // old apps have a list here, which is ignored
-	wanted := src.constraint(nodeRange(engines.Node), "package.json", `"node":`)
+func nodeRelease(src source, p packageJSON) (Release, error) {
+	wanted := src.constraint(nodeRange(p.engine("node")), "package.json", `"node":`)
 	chosen, err := nodeReleases.choose(wanted, nodeFile(src, p))
 	if err != nil && wanted.text != "" {
 		chosen, err = nodeReleases.choose(wanted) // engines.node overrides the version that the developers use
 	}
-	if err != nil {
-		return nil, Release{}, err
-	}
-	return chosen.bases("node", compilers), chosen, nil
+	return chosen, err
+}
+
+// engine returns the range of a program in engines, or "".
+func (p packageJSON) engine(name string) string {
+	var engines map[string]string
+	_ = json.Unmarshal(p.Engines, &engines) // old apps have a list here, which is ignored
+	return engines[name]
 }
 
 // nodeFile returns the version that the files of version managers name.

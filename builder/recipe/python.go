@@ -36,8 +36,11 @@ func planPython(src source) (*Recipe, error) {
 	packages = pythonCommentRE().ReplaceAllString(packages+src.includedRequirements(), "")
 	locked := src.lockedPackages()
 	p.libraries, p.tool.registries = librariesFor(packages+"\n"+locked), registriesRE().MatchString(packages)
+	var worker detect.Implied
 	if !src.settings.DefinesWeb() {
-		if p.web = pythonWeb(src, packages); p.web == nil {
+		if p.web = pythonWeb(src, packages); p.web == nil && detect.IsFile(src, "bot.py") && !src.settings.Legacy && !src.settings.Service {
+			worker = detect.Implied{Type: "worker", Command: "python bot.py", Origin: "a bot needs no port"}
+		} else if p.web == nil {
 			return nil, detect.Failed("python", "no start command found").
 				Because("found no Procfile, no Django project with a wsgi.py and none of %s", strings.Join(pythonEntryPoints[:5], ", ")).
 				WithHint(`add a Procfile with the line "web: gunicorn app:app --bind 0.0.0.0:$PORT"`)
@@ -58,7 +61,10 @@ func planPython(src source) (*Recipe, error) {
 	if err != nil {
 		return nil, err
 	}
-	return w.adopt(&Recipe{Bases: pythonBases(chosen, p.tool.install != ""),
+	if chosen = src.suitPython(chosen, packages); inRange(chosen.Version, "< 3.11") {
+		p.tool.install = strings.Replace(p.tool.install, "import tomllib", "from pip._vendor import tomli as tomllib", 1)
+	}
+	return w.adopt(&Recipe{Bases: pythonBases(chosen, p.tool.install != ""), Implied: worker,
 		Release: chosen, Notes: p.notes, Warnings: append(p.tool.unchecked.warnings(src), p.warnings...),
 		write: p.write, test: p.writeTest}), nil
 }

@@ -29,10 +29,13 @@ type Recipe struct {
 	Site bool
 	// Context is the directory of the repository that the build gets, if that is a workspace above the app's folder.
 	Context string
+	// Implied is a process that the app needs beyond those in its settings.
+	Implied detect.Implied
 
 	system  system
-	member  string // the app's directory in a workspace, or ""
-	command string // see buildCommand
+	member  string  // the app's directory in a workspace, or ""
+	command string  // see buildCommand
+	node    *assets // provides Node for command
 	write   func(*dockerfile)
 	test    func(*dockerfile) // writes the image with the tools and dependencies for tests
 }
@@ -76,7 +79,7 @@ var plans = map[detect.Method]func(source) (*Recipe, error){
 	detect.MethodDeno: planDeno, detect.MethodDotnet: planDotnet, detect.MethodElixir: planElixir, detect.MethodGo: planGo,
 	detect.MethodJava: planJava,
 	detect.MethodNode: planNode, detect.MethodPHP: planPHP, detect.MethodPython: planPython, detect.MethodRuby: planRuby,
-	detect.MethodRust: planRust, detect.MethodSite: planSite,
+	detect.MethodRust: planRust, detect.MethodShell: planShell, detect.MethodSite: planSite,
 }
 
 // For plans a tree that has no Dockerfile of its own.
@@ -100,6 +103,9 @@ func For(fsys fs.FS, s detect.Settings, app cluster.AppName, method detect.Metho
 	}
 	r.system, r.Warnings = system, slices.Concat(r.Warnings, warnings, developmentServers(s))
 	r.command = src.buildCommand()
+	if err := r.planBuildNode(src, method); err != nil {
+		return nil, err
+	}
 	system.explain(r)
 	return r, nil
 }
@@ -126,9 +132,17 @@ func Site(folder string, s detect.Settings, o Options) string {
 
 // Dockerfile returns the Dockerfile's text.
 func (r *Recipe) Dockerfile(o Options) string {
-	d := &dockerfile{Options: o, system: r.system, command: r.command, member: r.member}
+	d := &dockerfile{Options: o, system: r.system, command: r.command, node: r.node, member: r.member}
 	r.write(d)
 	return d.text.String()
+}
+
+// Dir returns the app's directory in the tree that was planned. It is "." unless the recipe has chosen a member of a workspace.
+func (r *Recipe) Dir() string {
+	if r.Context != "" {
+		return "."
+	}
+	return cmp.Or(r.member, ".")
 }
 
 // Start returns the command that the recipe has chosen for the web process, or nil.

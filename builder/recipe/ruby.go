@@ -146,6 +146,9 @@ func (r *rubyApp) chooseVersion(src source, gemfile string) (err error) {
 	if r.release, err = rubyReleases.choose(usual); err != nil {
 		return err
 	}
+	if !src.settings.Legacy {
+		r.release = rubyReleases.suit(r.release, rubySupport, func(name string) []string { return strings.Fields(r.gems[name]) })
+	}
 	r.version = r.release.Version
 	m := exactVersionRE().FindStringSubmatch(demand.text)
 	if m == nil {

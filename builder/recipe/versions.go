@@ -27,6 +27,7 @@ type Release struct {
 	// that version.
 	Unknown *cluster.Error
 
+	limit        string   // the package that does not work on a better release
 	alternatives []string // the other versions that the app allows, best first
 }
 
@@ -37,7 +38,11 @@ func (r Release) Describe() string {
 	}
 	how := map[string]string{"Node": "engines.node in package.json", "Python": ".python-version", "Ruby": ".ruby-version",
 		"PHP": "require.php in composer.json", ".NET": "TargetFramework"}[r.Language]
-	return fmt.Sprintf("%s %s (%s)", r.Language, r.Version, cmp.Or(r.File, "the default; choose a version with "+cmp.Or(how, ".tool-versions")))
+	why := "the default"
+	if r.limit != "" {
+		why = "the newest for " + r.limit
+	}
+	return fmt.Sprintf("%s %s (%s)", r.Language, r.Version, cmp.Or(r.File, why+"; choose a version with "+cmp.Or(how, ".tool-versions")))
 }
 
 // Ended returns a warning if the release no longer gets security fixes. It returns "" if it still does, or if that is

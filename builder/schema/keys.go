@@ -92,7 +92,7 @@ func Root() []Key {
 
 // Methods returns the values of build.method.
 func Methods() []string {
-	return strings.Fields("auto dockerfile static image buildpacks go node python ruby php java rust dotnet elixir deno site")
+	return strings.Fields("auto dockerfile static image buildpacks go node python ruby php java rust dotnet elixir deno shell site")
 }
 
 // LatestDetection is the version of the detection that new apps get. A change of the rules that could alter a working app

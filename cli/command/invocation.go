@@ -46,19 +46,24 @@ func (in *Invocation) Arg(n int) string {
 // DashesFirst reports whether "--" came before all arguments.
 func (in *Invocation) DashesFirst() bool { return in.line.dashesFirst }
 
-// prepare finds the context and the app that the verb needs.
-func (in *Invocation) prepare(ctx context.Context) error {
-	if in.Verb.Needs < NeedsServer {
-		return nil
-	}
-	var err error
+// Connect sets Target and Client. Only a verb that does not always need a server calls it.
+func (in *Invocation) Connect() (err error) {
 	if in.Target, err = in.FindTarget(); err != nil {
 		return err
 	}
 	if !in.Verb.Changes && !in.Out.JSON { // scripts and writes need current data
 		in.Target.lastKnown = func(why error) { in.StaleReason = why }
 	}
-	if in.Client, err = in.Target.Client(in.Version); err != nil {
+	in.Client, err = in.Target.Client(in.Version)
+	return err
+}
+
+// prepare finds the context and the app that the verb needs.
+func (in *Invocation) prepare(ctx context.Context) error {
+	if in.Verb.Needs < NeedsServer {
+		return nil
+	}
+	if err := in.Connect(); err != nil {
 		return err
 	}
 	if in.Verb.Projects && in.IsSet("project") {

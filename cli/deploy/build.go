@@ -14,8 +14,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/api"
 	"paas/builder/plan"
 	"paas/builder/recipe"
+	"paas/builder/schema"
 	"paas/builder/source"
 	"paas/cli/command"
 	"paas/cluster"
@@ -26,11 +28,13 @@ func BuildVerb() *command.Verb {
 	return &command.Verb{Name: "build", Group: command.GroupStart,
 		Summary: "show or save the generated Dockerfile", Args: "[DIR]", Takes: command.UpToOne,
 		About: "paas generates a Dockerfile for a directory that has none. --explain prints it and explains how it\n" +
-			"was chosen. --write saves it as DIR/Dockerfile for you to edit. Neither runs a build.",
-		Flags: []cli.Flag{
+			"was chosen. --write saves it as DIR/Dockerfile for you to edit. Neither runs a build.\n\n" +
+			"Both assume a new app. With --app, they use that app's directory, settings and detection version.",
+		Flags: append([]cli.Flag{
 			&cli.BoolFlag{Name: "explain", Usage: "print the Dockerfile and how it was chosen"},
 			&cli.BoolFlag{Name: "write", Usage: "save the Dockerfile in the directory"},
-		},
+			&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "plan for the existing app `NAME`"},
+		}, command.ServerFlags()...),
 		Examples: []string{"paas build --explain", "paas build --write ./api"}, Run: explainBuild}
 }
 
@@ -51,7 +55,7 @@ func explainBuild(ctx context.Context, in *command.Invocation) error {
 	if err := copySource(ctx, dir, source); err != nil {
 		return err
 	}
-	p, err := explain(in, os.DirFS(source))
+	p, err := explain(ctx, in, os.DirFS(source))
 	switch {
 	case err != nil, p.Recipe == nil && in.Bool("explain"):
 		return err
@@ -86,9 +90,37 @@ func copySource(ctx context.Context, dir, to string) error {
 	return err
 }
 
-// explain prints all that a first push of a tree would decide.
-func explain(in *command.Invocation, tree fs.FS) (*plan.Plan, error) {
-	p, err := plan.Tree(tree, "", cluster.BuildSettings{})
+// planFor plans a tree for the app that --app names, or else for a new one. If it cannot read the app, the plan is nil.
+func planFor(ctx context.Context, in *command.Invocation, tree fs.FS) (*plan.Plan, error) {
+	name := cluster.AppName(in.String("app"))
+	if name == "" {
+		return plan.Tree(tree, "", cluster.BuildSettings{})
+	}
+	if err := cmp.Or(name.Validate(), in.Connect()); err != nil {
+		return nil, err
+	}
+	info, err := in.Client.App(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	volumes, err := in.Client.Volumes(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	app := plan.App{Name: name, Detection: schema.LatestDetection, Released: info.Release != nil, Linked: len(info.Links) > 0,
+		Mounts: slices.ContainsFunc(volumes, func(v api.VolumeInfo) bool { return v.Attached() })}
+	if app.Released {
+		app.Detection = cmp.Or(info.Release.Origin, &cluster.Origin{}).Detection
+	}
+	return app.Tree(tree, info.Folder, info.OwnBuildSettings())
+}
+
+// explain prints all that a push of a tree would decide.
+func explain(ctx context.Context, in *command.Invocation, tree fs.FS) (*plan.Plan, error) {
+	p, err := planFor(ctx, in, tree)
+	if p == nil {
+		return nil, err
+	}
 	lines := slices.Concat(p.Notes, p.Warnings)
 	if err == nil {
 		lines = slices.Insert(lines, 0, p.Found.Headline())
