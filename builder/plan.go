@@ -23,7 +23,7 @@ func (j *job) plan(fsys fs.FS) error {
 	}
 	j.settings.Place = detect.Place{Tree: tree.FS(), Folder: folder}
 	p, err := plan.Make(fsys, j.settings, plan.App{Name: j.req.App, Detection: j.req.Detection, Service: j.req.Service != nil,
-		Released: j.req.Released, Linked: len(j.req.LinkHosts) > 0, Mounts: j.req.Mounts})
+		Released: j.req.Released, Linked: len(j.req.LinkHosts) > 0, Mounts: j.req.Mounts, Variables: j.req.Keys})
 	j.settings, j.found, j.recipe, j.req.Detection = p.Settings, p.Found, p.Recipe, p.Detection
 	maskValues(j.masker, j.settings.Manifest.Build.Args)
 	if p.Found.Method != detect.MethodAuto {

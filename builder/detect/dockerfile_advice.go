@@ -3,7 +3,6 @@ package detect
 import (
 	"fmt"
 	"io/fs"
-	"maps"
 	"path"
 	"strings"
 
@@ -26,11 +25,18 @@ func (s Settings) DockerfileAdvice(fsys fs.FS, found Detection) (warnings []stri
 		return nil // the build reports it
 	}
 	generated := ""
-	if l, _, ok := languageOf(fsys); ok {
+	l, _, _ := languageOf(fsys)
+	if _, site := s.siteGenerator(fsys); site {
+		l.method = MethodSite
+	}
+	if l.method != MethodAuto {
 		generated = fmt.Sprintf("; to build without the Dockerfile, set method = %q under [build] in paas.toml", l.method)
 	}
 	if name := missingCopy(fsys, text); name != "" && generated != "" && s.Manifest.Build.Target == "" {
 		warnings = append(warnings, fmt.Sprintf("%s copies %s, which is not in the source%s", found.Dockerfile, plain.Quote(name), generated))
+	}
+	if len(CopiedPaths(text, nil)) == 0 && generated != "" && s.Manifest.Build.Method == MethodAuto {
+		warnings = append(warnings, found.Dockerfile+" copies no file of the app, so it may be only for development"+generated)
 	}
 	last := lastInstructions(text, s.Manifest.Build.Target)
 	if s.WebCommand() != "" && s.CommandOrigin(cluster.ProcessWeb) == ProcFile && last["cmd"] != nil {
@@ -47,31 +53,6 @@ func (s Settings) DockerfileAdvice(fsys fs.FS, found Detection) (warnings []stri
 		}
 	}
 	return warnings
-}
-
-var processManagerRE = cluster.Pattern(`\bProcfile([^.\w]|$)|\b(foreman|honcho|overmind|hivemind|forego|goreman)\b`)
-
-// WithoutManagedProcfile leaves the Procfile to a Dockerfile whose own command runs it, because those processes expect to share
-// a container. It reports whether that is the case.
-func (s Settings) WithoutManagedProcfile(fsys fs.FS, found Detection) (Settings, bool) {
-	if s.Legacy || found.Method != MethodDockerfile || !s.procfile.services() {
-		return s, false
-	}
-	text, _ := ReadDockerfile(fsys, found.Dockerfile) // the build reports it
-	cmd := lastInstructions(text, s.Manifest.Build.Target)["cmd"]
-	if cmd == nil || cmd.Next == nil {
-		return s, false
-	}
-	code := cmd.Original + "\n" + shellCommentRE().ReplaceAllString(textOf(fsys, localPath(cmd.Next.Value)), "")
-	if !processManagerRE().MatchString(code) || strings.Contains(code, "Procfile.") {
-		return s, false
-	}
-	s.procfile, s.keepsWeb = maps.Clone(s.procfile), true
-	maps.DeleteFunc(s.procfile, func(t cluster.ProcessType, _ string) bool {
-		_, configured := s.Manifest.Processes[t]
-		return t != cluster.ProcessRelease && s.CommandOrigin(t) == ProcFile && (!configured || t == cluster.ProcessWeb)
-	})
-	return s, true
 }
 
 // languageImageRE matches the base images whose own command is an interactive prompt.

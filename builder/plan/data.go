@@ -20,8 +20,10 @@ func (p *Plan) adviseOnData(fsys fs.FS, app App) {
 	if len(commands) > 0 && !app.Released {
 		p.warn("the source declares databases or volumes; to create them: %s", strings.Join(commands, " && "))
 	}
-	if unset := p.Settings.Platform.Unset; len(unset) > 0 && !app.Released {
-		p.warn("%s has no usable value for some variables; unless they are set: paas config set %s=…", p.Settings.Platform.Files[0],
+	p.adviseOnVariables(fsys, app)
+	unset := slices.DeleteFunc(slices.Clone(p.Settings.Platform.Unset), func(key string) bool { return app.Variables[key] })
+	if len(unset) > 0 && !app.Released {
+		p.warn("%s has no usable value for some variables; to set them: paas config set %s=…", p.Settings.Platform.Files[0],
 			strings.Join(unset, "=… "))
 	}
 	sqlite := ""

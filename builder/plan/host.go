@@ -10,6 +10,9 @@ import (
 
 var hostVariableRE = cluster.Pattern(`\b(RENDER_EXTERNAL_(HOSTNAME|URL)|RAILWAY_(PUBLIC_DOMAIN|STATIC_URL)|FLY_APP_NAME)\b`)
 
+// basePathRE matches the address of a site that is not at the root of its domain, as on GitHub Pages.
+var basePathRE = cluster.Pattern(`(?m)(?:^ {0,4}|^\t|\(\{ ?)(base|baseUrl|publicPath): *["']((?:https?://|/\w)[^"'\s]*)["']`)
+
 var localHostsRE = cluster.Pattern(`(?m)^ALLOWED_HOSTS *= *\[(\s*["'](localhost|[\d.]+)["'],?)*\s*\]\s*$`)
 
 // adviseOnHost warns a new app of what it expects from another platform, beyond that platform's config file.
@@ -29,6 +32,12 @@ func (p *Plan) adviseOnHost(fsys fs.FS, app App) {
 	}
 	if site := p.Found.Method == detect.MethodStatic || p.Recipe != nil && p.Recipe.Site; site && detect.IsFile(fsys, "Caddyfile") {
 		p.warn("the Caddyfile is not used; put its rules into _redirects and _headers, or add a Dockerfile: paas help static-sites")
+	}
+	for _, pattern := range []string{"vite.config.*", "astro.config.*", "docusaurus.config.*", "vue.config.js"} {
+		config, file := text(fsys, pattern)
+		if m := basePathRE().FindStringSubmatch(config); m != nil && p.Recipe != nil && p.Recipe.Site && p.Settings.Manifest.Build.Command == "" {
+			p.warn(`%s builds the site for %s; unless you serve it there, set %s to "/"`, cluster.Quote(file), cluster.Quote(m[2]), m[1])
+		}
 	}
 	for _, pair := range [][2]string{{"vercel.json", "api"}, {"netlify.toml", "netlify/functions"}} {
 		if detect.IsFile(fsys, pair[0]) && detect.IsDir(fsys, pair[1]) && p.Found.Method != detect.MethodDockerfile && p.Settings.WebCommand() == "" {

@@ -25,6 +25,8 @@ type App struct {
 	Service bool
 	// Released, Linked and Mounts are set if it has a release, a link or a volume.
 	Released, Linked, Mounts bool
+	// Variables has the names in its config.
+	Variables map[string]bool
 }
 
 // Plan is the result of Make.
@@ -75,9 +77,8 @@ func decide(fsys fs.FS, s detect.Settings, app App) (p *Plan, err error) {
 	if p.Found = found; rival != "" {
 		p.warn("%s", rival)
 	}
-	if without, managed := s.WithoutManagedProcfile(fsys, found); managed {
-		p.Settings = without
-		p.note("the Dockerfile's CMD runs the Procfile, so all of its processes share one container")
+	if preferred, note := s.PreferImageCommand(fsys, found); note != "" {
+		p.Settings, p.Notes = preferred, append(p.Notes, note)
 	}
 	if s.AppJSON != nil {
 		p.Warnings = append(p.Warnings, s.AppJSON.Warnings...)

@@ -153,7 +153,7 @@ func TestAnAppWithAReleaseKeepsItsBuildUntilItChooses(t *testing.T) {
 }
 
 func TestAdviceNamesTheOneChange(t *testing.T) {
-	both := goApp.with("Procfile", "web: shop", "Dockerfile", "FROM x\nCMD [\"/shop\"]")
+	both := goApp.with("Procfile", "web: shop -v", "Dockerfile", "FROM x\nCMD [\"/shop\"]")
 	script := both.with("Dockerfile", "FROM x\nENTRYPOINT [\"/app/run.sh\"]")
 	cases{
 		"Django":              {django, "release: python manage.py migrate --noinput"},
@@ -182,9 +182,13 @@ func TestAdviceNamesTheOneChange(t *testing.T) {
 			"api/drizzle.config.ts": "", "api/drizzle/meta/_journal.json": ""}, "release: npx drizzle-kit migrate"},
 		"Flask-Migrate": {tree{"requirements.txt": "flask", "app.py": "", "migrations/alembic.ini": "", "migrations/versions/a.py": ""},
 			"release: flask db upgrade"},
-		"local hosts":            {django.with("shop/settings.py", "ALLOWED_HOSTS = ['localhost']\n"), "allows only local hosts"},
-		"any host":               {django.with("shop/settings.py", "ALLOWED_HOSTS = ['*']\n"), "!allows only local hosts"},
-		"a Caddyfile":            {tree{"index.html": "", "Caddyfile": ""}, "Caddyfile is not used"},
-		"a Dockerfile elsewhere": {goApp.with("docker/Dockerfile", ""), `dockerfile = "docker/Dockerfile"`},
+		"local hosts":                  {django.with("shop/settings.py", "ALLOWED_HOSTS = ['localhost']\n"), "allows only local hosts"},
+		"any host":                     {django.with("shop/settings.py", "ALLOWED_HOSTS = ['*']\n"), "!allows only local hosts"},
+		"a site for GitHub Pages":      {tree{"package.json": `{"dependencies": {"vite": "7"}}`, "vite.config.js": "{\n  base: '/shop/'}"}, `set base to "/"`},
+		"a Dockerfile for development": {tree{"Dockerfile": "FROM x", "hugo.toml": "", "content/a.md": ""}, `copies no file|method = "site"`},
+		"other variables":              {nodeApp.with(".env.example", "POSTGRES_HOST=a\nPOSTGRES_DB=b"), "'POSTGRES_HOST:=${db.host}' 'POSTGRES_DB:=${db.name}'"},
+		"the usual variable":           {nodeApp.with(".env.example", "POSTGRES_HOST=a\nDATABASE_URL=b"), "!config set"},
+		"a Caddyfile":                  {tree{"index.html": "", "Caddyfile": ""}, "Caddyfile is not used"},
+		"a Dockerfile elsewhere":       {goApp.with("docker/Dockerfile", ""), `dockerfile = "docker/Dockerfile"`},
 	}.run(t)
 }

@@ -92,6 +92,19 @@ func TestMigrationsLeaveTheBuildScript(t *testing.T) {
 	}.run(t)
 }
 
+func TestTheRightProgramStarts(t *testing.T) {
+	start := func(script string) tree {
+		return tree{"package.json": `{"scripts": {"build": "tsc", "start": "` + script + `"}}`}
+	}
+	cases{
+		"after its build":     {start("npm run build && node a.js"), `CMD ["node", "a.js"]|!$PATH npm run build`},
+		"after another build": {start("vite build && node a.js"), `CMD ["node", "a.js"]|$PATH vite build`},
+		"after another step":  {start("node wait.js && tsc && node a.js"), "web runs: node wait.js && tsc"},
+		"a daemon":            {tree{"go.mod": "module shop", "cmd/shop/a.go": "package main", "cmd/shopd/a.go": "package main"}, "web runs: /app/bin/shopd"},
+		"at the path of CMD":  {goApp.with("Dockerfile", "FROM x\nCMD ./bin/shop", "Procfile", "web: shop\nworker: w"), "web=[]|worker=[w]"},
+	}.run(t)
+}
+
 func TestABuildCommandGetsNode(t *testing.T) {
 	app := goApp.with("ui/package.json", `{"scripts": {"build": "vite build"}}`, "ui/.nvmrc", "22", "Makefile", "TAGS = sqlite_fts5")
 	cases{

@@ -175,7 +175,9 @@ func (d *Description) setVariable(key string, v value) bool {
 
 func (d *Description) setVariables(table value) {
 	for key, v := range table.entries() {
-		d.setVariable(key, v) // the others stay unused
+		if !d.setVariable(key, v) && foreignRE().MatchString(v.peek()) && cluster.ValidateConfigKey(key) == nil {
+			d.Unset = append(d.Unset, key)
+		}
 	}
 }
 

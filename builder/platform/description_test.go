@@ -36,7 +36,7 @@ var translations = map[string]struct {
 		destination = "/data"
 		[[vm]]
 		memory = "1gb"`,
-		Description{Runtime: Docker, Dockerfile: "ops/Dockerfile", Target: "run", Args: table{"A": "1"}, Env: table{"MODE": "live"},
+		Description{Runtime: Docker, Dockerfile: "ops/Dockerfile", Target: "run", Args: table{"A": "1"}, Env: table{"MODE": "live"}, Unset: []string{"HOST"},
 			Commands: commands{"web": "serve", "jobs": "work", "release": "migrate"}, Port: 3000, CheckPath: "/up",
 			Volumes: []string{"/data"}, Warnings: []string{"fly.toml: not translated: deploy.strategy, env.HOST, vm"}}},
 	"railway.json": {`{"$schema": "https://example.com", "build": {"buildCommand": "make"}, "deploy": {"startCommand": "serve",

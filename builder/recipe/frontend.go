@@ -139,6 +139,10 @@ func (f framework) configured(src source, p packageJSON) framework {
 				f.build, f.output = "vitepress build "+path.Dir(dirs[0]), dirs[0]+"/dist"
 			}
 		}
+	case "react-scripts":
+		if strings.Contains(fmt.Sprint(p.Homepage), "github.") && !src.settings.Legacy { // its path is that of GitHub Pages
+			f.env = `PUBLIC_URL="${PUBLIC_URL:-/}" `
+		}
 	case "astro":
 		f.output = outputIn(config("astro.config"), f.output)
 	case "vite":

@@ -240,7 +240,7 @@ func (g *goApp) webBinary(src source) (string, error) {
 	}
 	wanted := []string{string(src.app), g.name, "web", "server"}
 	if !src.settings.Legacy {
-		wanted = append(wanted, "api")
+		wanted = []string{string(src.app) + "d", string(src.app), g.name + "d", g.name, "web", "server", "api"} // a daemon before its client
 	}
 	for _, want := range wanted {
 		if slices.Contains(names, want) {

@@ -53,6 +53,7 @@ type packageJSON struct {
 	Name            any               `json:"name"`
 	Version         any               `json:"version"`
 	Config          any               `json:"config"`
+	Homepage        any               `json:"homepage"`
 	Main            string            `json:"main"`
 	Module          any               `json:"module"`
 	Exports         any               `json:"exports"`

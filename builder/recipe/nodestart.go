@@ -183,6 +183,7 @@ func (n *nodeApp) noStart() error {
 // startScript returns the command of the start script. It bypasses npm where possible, because npm does not forward
 // SIGTERM reliably.
 func (n *nodeApp) startScript(p packageJSON, script string) []string {
+	script = n.buildFirst(p, script)
 	if plain := withoutWatcher(script, n.entry(p)); plain != script {
 		n.notes = append(n.notes, `the start script "`+script+`" watches files: running "`+plain+`" instead`)
 		script = plain
@@ -199,6 +200,25 @@ func (n *nodeApp) startScript(p packageJSON, script string) []string {
 		script = "npm run prestart && " + script
 	}
 	return execLast(script)
+}
+
+var buildStepRE = cluster.Pattern(`^((npm run|(pnpm|yarn|bun)( run)?) build(:[\w-]+)?|(npx )?(tsc|(next|nest|vite|nuxt) build))( [\w ./@=-]*)?$`)
+
+// buildFirst moves the steps with which a start script builds the app into the build, because a replica lacks their tools and
+// their memory. It returns the rest of the script.
+func (n *nodeApp) buildFirst(p packageJSON, script string) string {
+	for !n.src.settings.Legacy && p.Scripts["prestart"]+p.Scripts["poststart"] == "" {
+		first, rest, chained := strings.Cut(script, "&&")
+		if first = strings.TrimSpace(first); !chained || !buildStepRE().MatchString(first) {
+			break
+		}
+		if !p.repeatsBuild(p.commandsOf(first)) || n.src.buildCommand() != "" {
+			n.build = append(n.build, "PATH="+n.binaries()+":$PATH "+first)
+		}
+		n.notes = append(n.notes, `"`+first+`" of the start script runs in the build`)
+		script = strings.TrimSpace(rest)
+	}
+	return script
 }
 
 // repeatsBuild reports whether commands are those of the build script, with or without prebuild, and the build runs it.

@@ -61,7 +61,7 @@ func planPython(src source) (*Recipe, error) {
 	if err != nil {
 		return nil, err
 	}
-	if chosen = src.suitPython(chosen, packages); inRange(chosen.Version, "< 3.11") {
+	if chosen = src.suitPython(chosen, packages+"\n"+strings.ReplaceAll(p.tool.install, "~=", "==")); inRange(chosen.Version, "< 3.11") {
 		p.tool.install = strings.Replace(p.tool.install, "import tomllib", "from pip._vendor import tomli as tomllib", 1)
 	}
 	return w.adopt(&Recipe{Bases: pythonBases(chosen, p.tool.install != ""), Implied: worker,

@@ -109,6 +109,10 @@ func planFor(ctx context.Context, in *command.Invocation, tree fs.FS) (*plan.Pla
 	}
 	app := plan.App{Name: name, Detection: schema.LatestDetection, Released: info.Release != nil, Linked: len(info.Links) > 0,
 		Mounts: slices.ContainsFunc(volumes, func(v api.VolumeInfo) bool { return v.Attached() })}
+	app.Variables = map[string]bool{}
+	for key := range info.Config {
+		app.Variables[key] = true
+	}
 	if app.Released {
 		app.Detection = cmp.Or(info.Release.Origin, &cluster.Origin{}).Detection
 	}

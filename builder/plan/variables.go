@@ -1,0 +1,42 @@
+package plan
+
+import (
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"paas/cluster"
+)
+
+var (
+	loginVariableRE = cluster.Pattern(`(?m)^(?:export )?((?:POSTGRES|DB|DATABASE)_(URL|HOST|PORT|USER(?:NAME)?|PASS(?:WORD)?|DB|NAME|DATABASE)) *=`)
+	// loginParts maps the end of a variable's name to the part of a database's address.
+	loginParts = map[string]string{"URL": "url", "HOST": "host", "PORT": "port", "USER": "user", "USERNAME": "user",
+		"PASS": "password", "PASSWORD": "password", "DB": "name", "NAME": "name", "DATABASE": "name"}
+)
+
+// adviseOnVariables shows a new app how to set the variables of its database, if no link sets them.
+func (p *Plan) adviseOnVariables(fsys fs.FS, app App) {
+	if _, laravel := text(fsys, "artisan"); app.Released || laravel != "" {
+		return
+	}
+	for _, name := range []string{".env.example", ".env.sample", ".example.env"} {
+		example, _ := text(fsys, name)
+		var pairs []string
+		address := false
+		for _, m := range loginVariableRE().FindAllStringSubmatch(example, 20) {
+			if m[1] == "DATABASE_URL" || app.Variables[m[1]] {
+				return
+			}
+			address = address || m[2] == "URL" || m[2] == "HOST"
+			if pair := fmt.Sprintf("'%s:=${db.%s}'", m[1], loginParts[m[2]]); !slices.Contains(pairs, pair) {
+				pairs = append(pairs, pair)
+			}
+		}
+		if address {
+			p.warn("%s has variables that a link does not set; for a linked database named db: paas config set %s", name, strings.Join(pairs, " "))
+			return
+		}
+	}
+}
