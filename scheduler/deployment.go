@@ -44,7 +44,7 @@ func (p *pass) convict(v *appView) bool {
 			p.fail(v, p.failure(r, codeUnhealthy))
 			return true
 		}
-		if code := evidence(&r.a.Observed); code != "" && !v.mayRestart(r, code) && !p.nodesFault(v, r) {
+		if code := evidence(&r.a.Observed); code != "" && !p.mayRestart(v, r, code) && !p.nodesFault(v, r) {
 			p.fail(v, p.failure(r, code))
 			return true
 		}
@@ -73,10 +73,12 @@ func (p *pass) cannotPassCheck(v *appView, r *replica) bool {
 	return err != nil || was.Image.Digest != v.target.Image.Digest || !slices.Equal(was.Processes[r.a.Type].Check.Command, check.Command)
 }
 
-// mayRestart reports whether r's crashes are within the number that its process has in an app's first deployment.
-func (v *appView) mayRestart(r *replica, code string) bool {
+// mayRestart reports whether r's crashes are within the number that its process has in an app's first deployment, or
+// do not count.
+func (p *pass) mayRestart(v *appView, r *replica, code string) bool {
 	c := v.target.Processes[r.a.Type].Container
-	return code == codeCrashed && v.rolling.From == 0 && c != nil && !r.dead() && max(1, r.a.Observed.Restarts) <= c.FirstRestarts
+	return code == codeCrashed && v.rolling.From == 0 && c != nil && c.FirstRestarts > 0 && !r.dead() &&
+		(r.a.Observed.Restarts <= c.FirstRestarts || p.waitsForLinked(v, r))
 }
 
 // rolloutPatience returns how long the rollout of r may make no progress. Unless the release sets a deadline, a process
