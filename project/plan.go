@@ -32,13 +32,13 @@ type Planner interface {
 	PlanProject(ctx context.Context, in api.Project) (*api.ProjectPlan, error)
 }
 
-// Plan returns the plan of a file, with the notes of its translation. A file with refusals is not sent to the server.
+// Plan returns the plan of a file, with the notes of its translation. If that has refusals, the plan has no changes.
 func Plan(ctx context.Context, c Planner, file *compose.Result) (plan *api.ProjectPlan, err error) {
 	plan = &api.ProjectPlan{Project: file.Project.Name, Services: []api.ServicePlan{}}
-	if len(file.Refusals) == 0 {
-		if plan, err = c.PlanProject(ctx, file.Project); err != nil {
-			return nil, err
-		}
+	if len(file.Refusals) > 0 {
+		plan.Refusals = furtherRefusals(ctx, c, file)
+	} else if plan, err = c.PlanProject(ctx, file.Project); err != nil {
+		return nil, err
 	}
 	if plan.ParentRoles && !file.NamesProject() {
 		plan.Verdict, plan.Refusals = nil, append(plan.Refusals, api.PlanNote{Key: "name",
@@ -52,6 +52,24 @@ func Plan(ctx context.Context, c Planner, file *compose.Result) (plan *api.Proje
 		}
 	}
 	return plan, nil
+}
+
+// furtherRefusals returns the server's refusals of a file whose translation has some too. A refused service is incomplete,
+// so only refusals of its other keys are kept.
+func furtherRefusals(ctx context.Context, c Planner, file *compose.Result) []api.PlanNote {
+	in := file.Project
+	if in.Prune = false; len(in.Services) == 0 {
+		return nil
+	}
+	plan, err := c.PlanProject(ctx, in)
+	if err != nil {
+		return nil // the refused keys may be its cause; otherwise the plan of the corrected file reports it
+	}
+	return slices.DeleteFunc(plan.Refusals, func(n api.PlanNote) bool {
+		return slices.ContainsFunc(file.Refusals, func(known api.PlanNote) bool {
+			return known.Service == n.Service && (strings.HasPrefix(known.Key, n.Key) || strings.HasPrefix(n.Key, known.Key))
+		})
+	})
 }
 
 // Refusal returns the error for a plan that cannot be applied, or nil.

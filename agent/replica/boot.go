@@ -47,6 +47,9 @@ func (r *replica) reportBoot(ctx context.Context, c cluster.Check, last error) {
 			return
 		}
 		reason = cluster.NotListeningYet(r.port(), listening)
+		if r.assignment().Process.Container != nil {
+			reason = cluster.ServiceNotListeningYet(r.port(), listening)
+		}
 	}
 	if reason != r.obs.Reason {
 		r.obs.Reason = reason

@@ -226,12 +226,17 @@ func TestBootLimitFailsWithTheReason(t *testing.T) {
 		"wrong port": {errors.New("port 8080 refuses connections"),
 			"does not listen on port 8080 yet (listening: 3000): listen on $PORT, which is 8080, or set in paas.toml: [process.web] port = 3000",
 			"did not listen on port 8080 within 60s (listening: 3000)", 0},
+		"service": {errors.New("port 8080 refuses connections"), cluster.ServiceNotListeningYet(8080, []string{"3000"}),
+			"did not listen on port 8080 within 60s (listening: 3000)", 0},
 		"bad answer": {&statusError{"/up", 503}, "GET /up returned 503", "GET /up returned 503 for 60s", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(n *node) {
 				n.setCheck(c.err)
 				a := enginetest.Assignment("a-1", enginetest.Sleep()...)
+				if name == "service" {
+					a.Process.Container = &cluster.Container{}
+				}
 				if c.port != 0 {
 					a.Process.Port = c.port
 				}

@@ -247,6 +247,12 @@ func (s *service) manifest(key string, t cluster.ProcessType, settings map[strin
 		message := strings.NewReplacer("process."+string(t)+".", "", "deploy.", "").Replace(tomlPlaceRE().ReplaceAllString(e.Message, ""))
 		for _, name := range slices.Sorted(maps.Keys(settings)) {
 			if strings.Contains(message, name) || len(settings) == 1 {
+				// The other settings may be invalid too. Those of a job always are without its schedule.
+				if name != "schedule" && slices.Contains(nonWordRE().Split(message, -1), name) {
+					others := maps.Clone(settings)
+					delete(others, name)
+					m = s.manifest(key, t, others)
+				}
 				key += "." + name
 				break
 			}

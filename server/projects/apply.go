@@ -24,6 +24,9 @@ func (m *Manager) ApplyService(
 	res, err := m.applyService(ctx, r, name, in)
 	if err = confirmWithApply(err, in.Project); err != nil {
 		e := m.config.Deployer.Classify(ctx, name, err)
+		if in.Service.Declaration != nil {
+			e = withServiceHint(e)
+		}
 		r.Failed(e, deploy.LogOf(err))
 		return res, e
 	}

@@ -24,13 +24,22 @@ func (p *pass) prepare(ctx context.Context) {
 	p.each("", p.join)
 	p.each("volumes", p.createVolumes)
 	p.each("volumes", p.arrange)
-	p.each("x-paas.updates", p.setUpdates)
-	p.each("x-paas.setup", p.awaitSetup)
+	p.eachIndependent("x-paas.updates", p.setUpdates)
+	p.eachIndependent("x-paas.setup", p.awaitSetup)
 	p.each("x-paas.domains", p.withdraw)
-	p.each("x-paas.domains", p.addDomains)
-	p.each("x-paas.tcp", p.openPorts)
+	p.eachIndependent("x-paas.domains", p.addDomains)
+	p.eachIndependent("x-paas.tcp", p.openPorts)
 	if p.report == nil && p.actor.Restriction != "" { // an apply stores the file last, which is too late for a refusal
 		p.try(&service{}, "", func(*service) error { return p.storeFile() })
+	}
+}
+
+// eachIndependent is each for a step that no later one needs, so that a plan lists their refusals too.
+func (p *pass) eachIndependent(key string, step func(*service) error) {
+	for _, s := range p.services {
+		refused := s.refused
+		p.try(s, key, step)
+		s.refused = refused
 	}
 }
 
