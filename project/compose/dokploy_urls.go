@@ -15,10 +15,14 @@ var (
 	generatedURLRE = cluster.Pattern(`(?:\b(http|ws)://)?((?:\w[\w.-]*)?\$\{paas\.TEMPLATE_\w+\})(:[0-9]*)?`)
 	// listenerRE matches the images, variables and files in which https:// would make the container itself serve TLS.
 	listenerRE = cluster.Pattern(`(?i)caddy|^(GITLAB_OMNIBUS_CONFIG|SERVER_NAME|SITE_ADDRESS)$|gitlab\.rb$`)
+	// With both of these settings, GitLab's URL affects neither the protocol nor the port that it serves.
+	gitlabPlainRE = cluster.Pattern(`(?m)^\s*nginx\[.listen_https.\] *= *false`)
+	gitlabPortRE  = cluster.Pattern(`(?m)^\s*nginx\[.listen_port.\] *= *[0-9]`)
+	gitlabURLRE   = cluster.Pattern(`(?m)^\s*external_url\b[^;\n]*`)
 )
 
-// correctURLs makes the variables and files of a Dokploy template name the addresses that the router serves. Dokploy's
-// generated domains have no certificate, and accept any prefix.
+// correctURLs makes the variables, files and commands of a Dokploy template name the addresses that the router serves.
+// Dokploy's generated domains have no certificate, and accept any prefix.
 func (l *loader) correctURLs() {
 	if l.templateEnv == nil || !l.corrects() {
 		return
@@ -27,10 +31,7 @@ func (l *loader) correctURLs() {
 	for _, s := range l.services {
 		var changed []string
 		correct := func(name, text string) string {
-			if listenerRE().MatchString(name) || listenerRE().MatchString(s.Image) {
-				return text
-			}
-			corrected := generatedURLRE().ReplaceAllStringFunc(text, func(url string) string { return correctURL(url, hosts) })
+			corrected := s.correctText(name, text, hosts)
 			if corrected != text {
 				changed = append(changed, name)
 			}
@@ -42,8 +43,40 @@ func (l *loader) correctURLs() {
 		for i, f := range s.out.Files {
 			s.out.Files[i].Content = []byte(correct(f.Path, string(f.Content)))
 		}
-		if len(changed) > 0 {
+		s.correctCommand(correct)
+		if changed = slices.Compact(changed); len(changed) > 0 {
 			s.note("", "", "the template's address is replaced with the one that paas serves over HTTPS, in %.300s", strings.Join(changed, ", "))
+		}
+	}
+}
+
+// correctText returns the value of a variable, a file or an argument with corrected URLs.
+func (s *service) correctText(name, text string, hosts map[string]route) string {
+	correct := func(text string) string {
+		return generatedURLRE().ReplaceAllStringFunc(text, func(url string) string { return correctURL(url, hosts) })
+	}
+	switch {
+	case gitlabPlainRE().MatchString(text) && gitlabPortRE().MatchString(text):
+		return gitlabURLRE().ReplaceAllStringFunc(text, correct)
+	case listenerRE().MatchString(name), listenerRE().MatchString(s.Image):
+		return text
+	}
+	return correct(text)
+}
+
+// correctCommand corrects the arguments in place, which the declaration shares. A health check stays as it is, because
+// the router does not serve a replica before that has passed.
+func (s *service) correctCommand(correct func(name, text string) string) {
+	command := s.process.Command
+	if slices.ContainsFunc(command, listenerRE().MatchString) {
+		return
+	}
+	for i, arg := range command {
+		command[i] = correct("its command", arg)
+		for _, name := range cluster.References(command[i]) {
+			if !strings.Contains(arg, cluster.Reference(name)) { // the node fills in a command from the environment
+				s.out.Env[name] = cluster.Redacted(cluster.Reference(name))
+			}
 		}
 	}
 }

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
+
+	"github.com/compose-spec/compose-go/v2/types"
 
 	"paas/cluster"
 )
@@ -14,6 +17,8 @@ var (
 	listenOptionRE = cluster.Pattern(`(?i)port|bind|listen|networking|sentinel|shardsvr|conf|defaults-|version|help|(^| )-[pfh]`)
 	// configPathRE matches the mounts that may have such options.
 	configPathRE = cluster.Pattern(`\.(conf|cnf)|/etc/(postgres|my|mongo|redis|valkey|clickhouse)`)
+	// listenSettingRE matches the content of such a file if it has them, or includes other files.
+	listenSettingRE = cluster.Pattern(`(?i)port|bind|listen|networking|include|clusterRole`)
 )
 
 // knownImage returns the name of the service's image without its registry and version, or "" if it gets no corrections.
@@ -30,7 +35,8 @@ func (s *service) knownImage() string {
 	return strings.TrimPrefix(name, "library/")
 }
 
-// correctImage adds the settings that an image needs because containers have fewer privileges than Docker's default.
+// correctImage adds the settings that an image needs because containers have fewer privileges than Docker's default,
+// limited memory and time to start, and a proxy that terminates TLS.
 func (s *service) correctImage() {
 	switch s.knownImage() {
 	case "dpage/pgadmin4": // its entrypoint.sh moves to 8080 under no-new-privileges
@@ -44,6 +50,37 @@ func (s *service) correctImage() {
 			s.CapAdd = append(slices.Clone(s.CapAdd), "SETFCAP")
 			s.note("image", "", "it gets the capability SETFCAP, which Pi-hole needs to start")
 		}
+	case "nextcloud": // it ignores X-Forwarded-Proto, unless the proxy is listed as trusted
+		if s.public != nil {
+			s.defaultVariable("OVERWRITEPROTOCOL", "https", "Nextcloud would otherwise redirect to HTTP, which blocks signing in")
+		}
+	case "metabase/metabase", "metabase/metabase-enterprise": // its run_metabase.sh sets no heap size
+		if s.out.Env["JAVA_TOOL_OPTIONS"] == "" {
+			s.defaultVariable("JAVA_OPTS", "-XX:MaxRAMPercentage=50", "its heap would otherwise have only 25 % of the memory limit")
+		}
+	case "gitlab/gitlab-ce", "gitlab/gitlab-ee":
+		s.correctGitLab()
+	}
+}
+
+// defaultVariable sets a variable unless the file does, even to an empty value.
+func (s *service) defaultVariable(key, value, reason string) {
+	if _, set := s.out.Env[key]; !set {
+		s.out.Env[key] = cluster.Redacted(value)
+		s.note("image", "", "it gets %s=%s, because %s", key, value, reason)
+	}
+}
+
+// correctGitLab raises the default limits. GitLab documents 3.5 GB with swap for its smallest setup, and containers have
+// no swap. Its first start installs and migrates a database before it listens.
+func (s *service) correctGitLab() {
+	resources := s.deploy().Resources
+	if s.MemLimit == 0 && s.MemReservation == 0 && resources.Limits == nil && resources.Reservations == nil && s.ext.settings["memory"] == nil {
+		s.MemReservation = 4 << 30
+		s.note("image", "to change that, set mem_limit", "it reserves 4 GiB, because GitLab needs more memory than the default limit")
+	}
+	if s.HealthCheck == nil || s.HealthCheck.StartPeriod == nil {
+		s.bootLimit = 15 * time.Minute
 	}
 }
 
@@ -62,11 +99,20 @@ func (s *service) databasePort() int {
 		}
 	}
 	for _, v := range s.Volumes {
-		if configPathRE().MatchString(v.Target) {
+		if configPathRE().MatchString(v.Target) && !s.keepsPort(v) {
 			return 0
 		}
 	}
 	return port
+}
+
+// keepsPort reports whether v mounts a file of a template that has no setting for the address of a database.
+func (s *service) keepsPort(v types.ServiceVolumeConfig) bool {
+	content, inline := v.Extensions["x-content"].(string)
+	if !inline {
+		content = string(s.virtual[resolve(s.root, v.Source)])
+	}
+	return content != "" && !listenSettingRE().MatchString(content)
 }
 
 // databaseDefaults returns the port of an image and the names of its server program; 0 if it is no known database.

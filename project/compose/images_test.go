@@ -20,6 +20,14 @@ func TestKnownImagesAreCorrectedOnlyInNewProjects(t *testing.T) {
 		"dpage/pgadmin4, ports: [80]":                              "PGADMIN_LISTEN_PORT:80",
 		"dpage/pgadmin4, ports: [8080]":                            "!PGADMIN_LISTEN_PORT",
 		"dpage/pgadmin4, environment: {PGADMIN_LISTEN_PORT: 5050}": "!PGADMIN_LISTEN_PORT:80",
+		"nextcloud, ports: [80]":                                   "OVERWRITEPROTOCOL:https",
+		"nextcloud":                                                "!OVERWRITEPROTOCOL",
+		"metabase/metabase":                                        "JAVA_OPTS:-XX:MaxRAMPercentage=50",
+		"metabase/metabase, environment: {JAVA_OPTS: ''}":          "!MaxRAM",
+		"gitlab/gitlab-ce":                                         "reserved_bytes:4294967296",
+		"gitlab/gitlab-ce, mem_limit: 3g":                          "!4294967296",
+		"gitlab/gitlab-ee":                                         "boot_ns:900000000000",
+		"gitlab/gitlab-ee, x-paas: {check: {boot: 1m}}":            "!boot_ns:9",
 		"pihole/pihole":                                            "SETFCAP,",
 		"pihole/pihole, cap_drop: [ALL]":                           "!SETFCAP",
 	} {
@@ -29,5 +37,12 @@ func TestKnownImagesAreCorrectedOnlyInNewProjects(t *testing.T) {
 				checkWith(t, all, Options{Deployed: deployed(1)}, "!"+want)
 			}
 		})
+	}
+}
+
+func TestADatabaseKeepsItsCheckIfItsMountedFileSetsNoPort(t *testing.T) {
+	for content, want := range map[string]string{"<logger/>": "port:8123", "<http_port>1</http_port>": "!port:"} {
+		check(t, files{"compose.yaml": "services: {a: {image: clickhouse, volumes: ['../files/f:/etc/clickhouse-server/config.d/f.xml']}}",
+			dokployFile: `config.mounts = [{filePath = "f", content = "` + content + `"}]`}, want)
 	}
 }

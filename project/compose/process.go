@@ -65,7 +65,9 @@ func (s *service) readProcess() {
 		} else if s.process.Port == 0 && s.HealthCheck == nil {
 			s.process.Port = cmp.Or(s.privatePort(), s.databasePort()) // so that dependent services wait until it listens
 		}
-		s.process.Check = s.check(set.Check)
+		if s.process.Check = s.check(set.Check); s.process.Check.Kind != cluster.CheckNone {
+			s.process.Check.Boot = cmp.Or(s.process.Check.Boot, s.bootLimit)
+		}
 		s.readReplicas()
 		s.readRestart()
 	} else if s.process.StopFirst = false; manual {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/compose-spec/compose-go/v2/types"
 
@@ -35,6 +36,8 @@ type service struct {
 	fromLabels []labelRoute
 	// envPort is the variable PORT.
 	envPort int
+	// bootLimit replaces the default time to become healthy, unless it is 0.
+	bootLimit time.Duration
 	// secretParts counts the variables that hold a part of a secret.
 	secretParts int
 	process     cluster.Process
