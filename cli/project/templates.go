@@ -28,8 +28,8 @@ import (
 func TemplatesVerb() *command.Verb {
 	return &command.Verb{Name: "templates", Group: command.GroupStart, Summary: "list Compose files for popular software",
 		Args: "[NAME]", Takes: command.UpToOne, Run: showTemplates, Verbs: catalogVerbs(),
-		About: "Without NAME, lists the built-in templates and those of the cluster's catalogs, and what each was tested\n" +
-			"with. With NAME or CATALOG/NAME, prints its Compose file. The built-in templates need no server.\n" +
+		About: "Without NAME, lists the built-in templates and those of the cluster's catalogs, and how far each was\n" +
+			"checked. With NAME or CATALOG/NAME, prints its Compose file. The built-in templates need no server.\n" +
 			"Deploy one with: paas apply --template NAME",
 		Flags: append(command.ServerFlags(),
 			&cli.StringFlag{Name: "search", Usage: "`WORDS`: list the templates that have all of these in their name, description or tags"},
@@ -80,15 +80,32 @@ func showTemplates(ctx context.Context, in *command.Invocation) error {
 			o.Next("paas templates catalogs")
 			return
 		}
+		status := testedWith
+		if o.OutTTY {
+			status = howChecked
+		}
 		var rows [][]string
 		for _, t := range all {
-			rows = append(rows, []string{t.Name, t.Description, testedWith(t)})
+			rows = append(rows, []string{t.Name, t.Description, status(t)})
 		}
-		o.Table([]string{"NAME", "DESCRIPTION", "TESTED WITH"}, rows)
+		o.Table([]string{"NAME", "DESCRIPTION", "STATUS"}, rows)
 		o.Next("paas apply --template NAME")
 	})
 }
 
+func howChecked(t api.Template) string {
+	switch {
+	case t.Status == api.TemplateRefused:
+		return testedWith(t)
+	case t.Tested != "":
+		return "tested with " + t.Tested
+	case t.Compared != "":
+		return "not run; compared with " + t.Compared
+	}
+	return "not run; only translated"
+}
+
+// testedWith returns the cell of a piped table, which scripts match.
 func testedWith(t api.Template) string {
 	switch {
 	case t.Status == api.TemplateRefused:

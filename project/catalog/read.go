@@ -39,8 +39,10 @@ func BuiltIn() (all []api.Template) {
 		if t.Tested != "" {
 			status = api.TemplateTested
 		}
-		all = append(all, api.Template{Name: t.Name, Description: t.Description, Tested: t.Tested, Status: status,
-			Compose: string(t.Compose), Notes: headerComment(string(t.Compose))})
+		b := api.Template{Name: t.Name, Description: t.Description, Tested: t.Tested, Status: status,
+			Compose: string(t.Compose), Notes: headerComment(string(t.Compose))}
+		b.Compared = comparedWith(&b)
+		all = append(all, b)
 	}
 	return all
 }
@@ -63,7 +65,7 @@ func (x *Index) Read(ctx context.Context, name cluster.CatalogName, files map[st
 		tidy(&t)
 		if reason != "" {
 			t.Status, t.Reason, t.Tested = api.TemplateRefused, format.Excerpt(reason, maxText), ""
-		} else if t.Tested != "" {
+		} else if t.Compared = comparedWith(&t); t.Tested != "" {
 			t.Status = api.TemplateTested
 		}
 		c.Templates = append(c.Templates, t)
