@@ -136,12 +136,17 @@ func (b *Builder) missed(ref string, now, since time.Time) error {
 	return nil
 }
 
-// localImage describes the engine's copy of ref. The ID is "" if there is none, if it is private and the app has no
-// login that has pulled it, or if it came from a registry that the build may not contact.
+// localImage describes the engine's copy of ref. The ID is "" if there is no complete one, if it is private and the app
+// has no login that has pulled it, or if it came from a registry that the build may not contact.
 func (j *job) localImage(ctx context.Context, ref string) (detect.ImageFacts, error) {
 	facts, ok, err := j.b.engine.facts(ctx, ref)
 	if ok {
 		ok, err = j.mayUse(ref, facts)
+	}
+	if ok {
+		var incomplete string
+		incomplete, err = j.b.engine.incompleteManifest(ctx, facts, "")
+		ok = err == nil && incomplete == ""
 	}
 	if ok && facts.Digest != "" && j.checkRegistry(ctx, ref) != nil {
 		var pulled bool

@@ -4,14 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
-	"net"
 	"time"
 
 	"github.com/docker/docker/api/types/build"
 	"github.com/moby/buildkit/session"
-	"github.com/sirupsen/logrus"
 	"golang.org/x/sync/errgroup"
 
 	"paas/builder/source"
@@ -63,38 +60,19 @@ func (s buildSpec) options(id string) build.ImageBuildOptions {
 // Otherwise two requests belong together: one carries the context, the other
 // runs the build and reports; HTTP/1.1 servers cannot do both at once in one.
 func (e *engine) buildKit(ctx context.Context, s buildSpec, out *output) (string, error) {
-	logrus.SetOutput(io.Discard)                           // the session logs through this global; its failures also fail the build
-	sess, err := session.NewSession(ctx, identity.NewID()) // a key of its own: files of builds with one key are taken for each other
-	if err != nil {
-		return "", fmt.Errorf("open build session: %w", err)
-	}
-	sess.Allow(s.config.secrets())
+	services := []session.Attachable{s.config.secrets()}
 	if s.apart != nil {
-		sess.Allow(s.context.SyncProvider(s.apart, s.sent))
+		services = append(services, s.context.SyncProvider(s.apart, s.sent))
 	}
-	a := e.negotiated.Load()
-	dial, closeDialer, err := a.sessionDialer()
+	sessionID, end, err := e.negotiated.Load().openSession(ctx, services...)
 	if err != nil {
-		return "", fmt.Errorf("open build session: %w", err)
+		return "", err
 	}
-	defer closeDialer() // a connection of ours: nothing is lost
+	defer end()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	id := identity.NewID()
 	var g errgroup.Group
-	dialed := make(chan error, 1) // the dialer sends once, or Run ends without dialing
-	g.Go(func() error {
-		defer close(dialed)
-		return sess.Run(ctx, func(ctx context.Context, proto string, meta map[string][]string) (net.Conn, error) {
-			conn, err := dial(ctx, proto, meta)
-			dialed <- err
-			return conn, err
-		})
-	})
-	if err := <-dialed; err != nil {
-		_ = g.Wait() // the same error once more
-		return "", a.noSession(ctx, err)
-	}
 	var uploadErr error
 	g.Go(func() error {
 		if s.apart != nil {
@@ -105,10 +83,9 @@ func (e *engine) buildKit(ctx context.Context, s buildSpec, out *output) (string
 		}
 		return nil
 	})
-	image, err := e.solve(ctx, s, id, sess.ID(), out)
+	image, err := e.solve(ctx, s, id, sessionID, out)
 	cancel()
-	_ = sess.Close() // the build is over, one way or the other
-	_ = g.Wait()     // Run ends with the connection; its error says nothing more
+	_ = g.Wait() // its error is in uploadErr
 	if uploadErr != nil && err != nil && !errors.Is(uploadErr, context.Canceled) {
 		err = uploadErr // the cause; the build only missed its context
 	}

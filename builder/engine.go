@@ -9,8 +9,7 @@ import (
 	"paas/docker"
 )
 
-// engine is the builder's client of the host's Docker Engine. Only this file, docker.go, buildkit.go, buildcache.go,
-// session.go and classic.go talk to the engine. It is safe for concurrent use.
+// engine is the builder's client of the host's Docker Engine. It is safe for concurrent use.
 type engine struct {
 	negotiated atomic.Pointer[negotiatedClient]
 	// containerd is set if the last inspected image was in containerd's store, where each inspection takes about 25 ms.

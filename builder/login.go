@@ -81,12 +81,17 @@ func (j *job) loginFor(ref string) Login {
 	return Login{}
 }
 
-// pullWithLogin pulls an image with the current credentials of the app's login for it.
-func (j *job) pullWithLogin(ctx context.Context, ref, arch string) (err error) {
-	login := j.loginFor(ref)
-	if j.req.ExchangeLogin != nil {
-		login, err = j.req.ExchangeLogin(ctx, login)
+// currentLogin is loginFor with a fresh token, if the registry needs one.
+func (j *job) currentLogin(ctx context.Context, ref string) (Login, error) {
+	if j.req.ExchangeLogin == nil {
+		return j.loginFor(ref), nil
 	}
+	return j.req.ExchangeLogin(ctx, j.loginFor(ref))
+}
+
+// pullWithLogin pulls an image with the current credentials of the app's login for it.
+func (j *job) pullWithLogin(ctx context.Context, ref, arch string) error {
+	login, err := j.currentLogin(ctx, ref)
 	if e, ours := errors.AsType[*cluster.Error](err); ours && ctx.Err() == nil {
 		failed := &pullError{failure: pullDenied, text: e.Reason, at: time.Now()}
 		if cluster.KindOf(e) == cluster.KindUnavailable {

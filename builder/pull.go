@@ -182,7 +182,10 @@ func (j *job) pull(ctx context.Context, ref, arch, usableBefore string) (detect.
 	if err != nil {
 		return facts, err
 	}
-	return facts, j.recordPull(ctx, ref, facts, usableBefore)
+	if err := j.recordPull(ctx, ref, facts, usableBefore); err != nil {
+		return facts, err
+	}
+	return j.completePull(ctx, ref, arch, facts)
 }
 
 // checkRegistry returns an error if the build may not contact the registry of ref.

@@ -72,6 +72,11 @@ type Image struct {
 	Files   map[string]string // all are executable
 	Command []string
 	Volumes []string
+	User    string
+	// Triggers are ONBUILD instructions.
+	Triggers []string
+	// GzipLevel changes the blob of the layer, but not its content.
+	GzipLevel int
 }
 
 type object = map[string]any
@@ -99,7 +104,7 @@ func (r *Registry) addImage(image Image) object {
 		_, _ = files.Write([]byte(image.Files[name]))
 	}
 	_ = files.Close()
-	zip, _ := gzip.NewWriterLevel(&compressed, gzip.NoCompression)
+	zip, _ := gzip.NewWriterLevel(&compressed, image.GzipLevel)
 	_, _ = zip.Write(layer.Bytes())
 	_ = zip.Close()
 	volumes := object{}
@@ -110,8 +115,9 @@ func (r *Registry) addImage(image Image) object {
 		image.Arch = runtime.GOARCH
 	}
 	config, _ := json.Marshal(object{"os": "linux", "architecture": image.Arch, "created": "2026-01-01T00:00:00Z",
-		"config": object{"Cmd": image.Command, "Volumes": volumes}, "history": []object{{"created": "2026-01-01T00:00:00Z"}},
-		"rootfs": object{"type": "layers", "diff_ids": []string{digestOf(layer.Bytes())}}})
+		"config":  object{"Cmd": image.Command, "Volumes": volumes, "User": image.User, "OnBuild": image.Triggers},
+		"history": []object{{"created": "2026-01-01T00:00:00Z"}},
+		"rootfs":  object{"type": "layers", "diff_ids": []string{digestOf(layer.Bytes())}}})
 	manifest := r.addJSON("application/vnd.oci.image.manifest.v1+json", object{"schemaVersion": 2,
 		"config": r.add("application/vnd.oci.image.config.v1+json", config),
 		"layers": []object{r.add("application/vnd.oci.image.layer.v1.tar+gzip", compressed.Bytes())}})
