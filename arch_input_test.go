@@ -18,7 +18,8 @@ var inputGates = []struct {
 	{`^yaml\.(Unmarshal|NewDecoder|Load|NewLoader)`, "package yamlfile", []string{"builder/yamlfile/parse.go"}},
 	{`^composeloader\.(Load|Parse)`, "compose.Load, which first passes each file to yamlfile", []string{"project/compose/load.go"}},
 	{`^toml\.(Unmarshal|NewDecoder|Decode)`, "package tomlfile",
-		[]string{"builder/tomlfile/decode.go", "cli/command/contexts.go", "services/recipe.go"}}, // paas writes the latter's files
+		[]string{"builder/tomlfile/decode.go", "cli/command/contexts.go", "services/recipe.go", // paas writes the latter's files
+			"agent/engine/imagedir.go"}}, // only root can write containerd's configuration
 	{`\.CopyToContainer$`, "Docker.sendArchive", []string{"agent/engine/docker_files.go"}},
 }
 

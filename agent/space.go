@@ -16,25 +16,25 @@ const spaceEvery = 2 * time.Second
 
 // spaceWatch measures the file systems that the node depends on.
 type spaceWatch struct {
-	// dir is the agent's own directory. root asks for the engine's; "" when there is
-	// none or it does not answer.
+	// dir is the agent's own directory. root asks for the engine's root and the directory of its images;
+	// they are "" if no engine responds.
 	dir  string
-	root func(ctx context.Context) string
+	root func(ctx context.Context) (root, images string)
 	// filled has capacity 1: a level changed. Sent by run; received by the retention.
 	filled chan struct{}
 	told   func([]cluster.Space)           // nil: nobody
 	now    atomic.Pointer[[]cluster.Space] // judged; nil before the first measurement
-	engine atomic.Pointer[string]          // the engine's root; nil before it answered
+	engine atomic.Pointer[string]          // the directory of the engine's images; nil before it answered
 }
 
 // run measures until ctx ends. The engine is asked until it has answered once.
 func (w *spaceWatch) run(ctx context.Context) error {
-	root := ""
+	var root, images string
 	for ctx.Err() == nil {
-		w.judge(withVolumes(measure(w.dir, root), root))
+		w.judge(withVolumes(measure(w.dir, root, images), root))
 		if root == "" {
-			if root = w.root(ctx); root != "" {
-				w.engine.Store(&root)
+			if root, images = w.root(ctx); root != "" {
+				w.engine.Store(&images)
 				continue
 			}
 		}
@@ -110,15 +110,18 @@ func spaceOf(dir string, fs *syscall.Statfs_t) cluster.Space {
 }
 
 // engineRoot asks the engine where it keeps images, containers and their logs.
-func (a *Agent) engineRoot(ctx context.Context) string {
+func (a *Agent) engineRoot(ctx context.Context) (root, images string) {
 	if a.docker == nil {
-		return ""
+		return "", ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, infoTimeout)
 	defer cancel()
 	info, err := a.docker.Info(ctx)
 	if err != nil {
-		return "" // others say that the engine is down
+		return "", "" // others say that the engine is down
 	}
-	return info.Root
+	if len(measure(info.ImageDir)) == 0 { // containerd was moved in another way than by its usual file
+		return info.Root, info.Root
+	}
+	return info.Root, info.ImageDir
 }

@@ -38,11 +38,11 @@ func TestSpaceIsCountedAsDfDoes(t *testing.T) {
 func TestEngineIsAskedUntilItAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		asked := 0
-		w := &spaceWatch{dir: "/", root: func(context.Context) string {
+		w := &spaceWatch{dir: "/", root: func(context.Context) (string, string) {
 			if asked++; asked < 3 {
-				return ""
+				return "", ""
 			}
-			return "/proc"
+			return "/proc", "/dev"
 		}}
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)
@@ -53,8 +53,11 @@ func TestEngineIsAskedUntilItAnswers(t *testing.T) {
 		}
 		time.Sleep(5 * spaceEvery)
 		synctest.Wait()
-		if got := w.last(); len(got) != 2 || asked != 3 {
+		if got := w.last(); len(got) != 3 || asked != 3 {
 			t.Errorf("asked %d times, got %+v", asked, got)
+		}
+		if got, _ := w.engineSpace(); got.Path != "/dev" {
+			t.Errorf("images are measured at %q", got.Path)
 		}
 		cancel()
 		<-done

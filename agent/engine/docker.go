@@ -36,6 +36,7 @@ type Docker struct {
 	keeper  chan struct{}         // likewise for the keeper
 	images  imageCache
 	listed  atomic.Pointer[time.Time] // when ListVolumes last ran
+
 }
 
 // NewDocker is for the engine that the docker command talks to. It does not connect.
@@ -63,7 +64,8 @@ func (d *Docker) Info(ctx context.Context) (Info, error) {
 	if err != nil {
 		return Info{}, d.engineError(err)
 	}
-	return Info{Version: i.ServerVersion, Arch: goArch(i.Architecture), MemoryBytes: i.MemTotal, CPUs: i.NCPU, Root: i.DockerRootDir}, nil
+	return Info{Version: i.ServerVersion, Arch: goArch(i.Architecture), MemoryBytes: i.MemTotal, CPUs: i.NCPU,
+		Root: i.DockerRootDir, ImageDir: ImageDir(i)}, nil
 }
 
 // goArch is GOARCH for what uname calls the machine.

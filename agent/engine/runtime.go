@@ -182,7 +182,8 @@ type Info struct {
 	Arch        string // GOARCH
 	MemoryBytes int64
 	CPUs        int
-	Root        string // directory of images, containers and their logs
+	Root        string // directory of volumes, containers and their logs
+	ImageDir    string // often the same as Root
 }
 
 // Event signals that a container has changed, and should be inspected again.

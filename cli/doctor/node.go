@@ -18,13 +18,13 @@ func checkHost(ctx context.Context, dir string) []display.Finding {
 	engine := checkDocker(ctx)
 	all := []display.Finding{engine, checkGit(ctx)}
 	all = append(all, judgeBuild(builder.HasSiteServer(), usesCgo())...)
-	root := ""
+	dirs := []string{dir}
 	if engine.State == "ok" {
-		root = engineRoot(ctx)
+		dirs = append(dirs, engineDirs(ctx)...)
 		all = append(all, checkBuildLimits(ctx))
 	}
 	all = append(all, judgeMemory(host.ReadMemory("/")))
-	all = append(all, judgeDisks(readDisks(dir, root))...)
+	all = append(all, judgeDisks(readDisks(dirs...))...)
 	all = append(all, judgeKernel(readKernel("/"))...)
 	return all
 }

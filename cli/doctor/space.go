@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"paas/agent/engine"
 	"paas/cli/display"
 	"paas/cli/host"
 	"paas/cluster"
@@ -100,21 +101,21 @@ func judgeDisk(f diskFacts) display.Finding {
 	return display.Fine("disk", "%.1f GiB of disk are free at %s", float64(f.FreeBytes)/(1<<30), f.Path)
 }
 
-// engineRoot is where the engine of this host keeps images; "" if it does not say.
-func engineRoot(ctx context.Context) string {
+// engineDirs returns the directories of the local engine's volumes and images, if it responds.
+func engineDirs(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	c, err := docker.Connect()
 	if err != nil {
-		return ""
+		return nil
 	}
 	defer func() { _ = c.Close() }()
 	if !strings.HasPrefix(c.DaemonHost(), "unix://") {
-		return "" // another host's
+		return nil // another host's
 	}
 	info, err := c.Info(ctx)
 	if err != nil {
-		return ""
+		return nil
 	}
-	return info.DockerRootDir
+	return []string{info.DockerRootDir, engine.ImageDir(info)}
 }
