@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -37,6 +38,7 @@ type Docker struct {
 	images  imageCache
 	listed  atomic.Pointer[time.Time] // when ListVolumes last ran
 
+	scratches sync.Map // the names of the containers that withScratch is using
 }
 
 // NewDocker is for the engine that the docker command talks to. It does not connect.
@@ -128,6 +130,9 @@ func (d *Docker) List(ctx context.Context) ([]Container, error) {
 	out := make([]Container, 0, len(all))
 	for _, s := range all {
 		c := labelled(s.ID, s.Labels)
+		if _, inUse := d.scratches.Load(c.OneOff); inUse {
+			continue
+		}
 		c.Image = s.Image
 		c.Running, c.Created = s.State == dockercontainer.StateRunning, s.State == dockercontainer.StateCreated
 		out = append(out, c)

@@ -11,6 +11,9 @@ import (
 	"strconv"
 	"strings"
 
+	dockercontainer "github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/api/types/mount"
+
 	"paas/cluster"
 )
 
@@ -32,7 +35,7 @@ func (d *Docker) ownNewVolumes(ctx context.Context, id string, s Spec, user stri
 		}
 		dir, empty, err := d.statDir(ctx, id, m.Path)
 		if err == nil && dir.Uid == 0 && (empty || m.Fresh) {
-			err = d.chownDir(ctx, id, s, dir, owner)
+			err = d.chownVolume(ctx, id, s, m, *dir, owner)
 		}
 		if err != nil {
 			return fmt.Errorf("give volume %s to user %s: %w", m.Name, user, err)
@@ -61,12 +64,22 @@ func (d *Docker) statDir(ctx context.Context, id, at string) (dir *tar.Header, e
 	return dir, errors.Is(err, io.EOF), nil
 }
 
-// chownDir changes the owner of a directory by extracting it over itself, which needs no access to Docker's files.
-func (d *Docker) chownDir(ctx context.Context, id string, s Spec, dir *tar.Header, owner fileOwner) error {
-	into, name := path.Dir(dir.Name), path.Base(dir.Name)+"/"
-	if o := s.Assignment.Process.Container; o != nil && o.ReadOnly { // Docker then extracts only inside a volume
-		into, name = dir.Name, "/"
+// chownVolume changes the owner of a volume's root. In a read-only container, Docker extracts only inside a volume, and
+// since 29.7 it ignores an entry for that directory itself. So the volume is then mounted into another container.
+func (d *Docker) chownVolume(ctx context.Context, id string, s Spec, m cluster.Mount, dir tar.Header, owner fileOwner) error {
+	if o := s.Assignment.Process.Container; o == nil || !o.ReadOnly {
+		return d.chownDir(ctx, id, dir, owner)
 	}
+	dir.Name = "/paas-volume"
+	volume := mount.Mount{Type: mount.TypeVolume, Source: s.volumeName(m), Target: dir.Name,
+		VolumeOptions: &mount.VolumeOptions{NoCopy: true}}
+	config := dockercontainer.Config{Image: s.Image.String(), Cmd: []string{placeholderCommand}}
+	return d.withScratch(ctx, config, []mount.Mount{volume}, func(id string) error { return d.chownDir(ctx, id, dir, owner) })
+}
+
+// chownDir changes the owner of a directory by extracting it over itself, which needs no access to Docker's files.
+func (d *Docker) chownDir(ctx context.Context, id string, dir tar.Header, owner fileOwner) error {
+	into, name := path.Dir(dir.Name), path.Base(dir.Name)+"/"
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
 	err := w.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: name, Mode: dir.Mode, ModTime: dir.ModTime,
