@@ -106,22 +106,53 @@ func (d *Docker) inspectImage(ctx context.Context, ref ImageRef) (ImageConfig, e
 	if cerrdefs.IsNotFound(err) {
 		return ImageConfig{}, fmt.Errorf("%w: %s", ErrNoImage, ref)
 	}
+	if err == nil && in.Descriptor != nil && in.Architecture == "" {
+		return d.inspectIncomplete(ctx, ref)
+	}
 	if err != nil || in.Config == nil {
 		return ImageConfig{}, d.engineError(err)
 	}
-	out := ImageConfig{Entrypoint: in.Config.Entrypoint, Command: in.Config.Cmd, Env: in.Config.Env, User: in.Config.User,
-		StopSignal: in.Config.StopSignal, Generated: in.Config.Labels[docker.LabelGenerated] != ""}
-	if h := in.Config.Healthcheck; h != nil {
-		out.Health = imageCheck(h, in.Config.Shell)
+	c := in.Config
+	return imageConfig(&container.Config{Entrypoint: c.Entrypoint, Cmd: c.Cmd, Env: c.Env, User: c.User, StopSignal: c.StopSignal,
+		Labels: c.Labels, Healthcheck: c.Healthcheck, Shell: c.Shell}, c.ExposedPorts), nil
+}
+
+// inspectIncomplete reads the configuration of an image whose pull has skipped a layer that was already unpacked. Docker
+// reports none for it, but a container inherits everything except SHELL.
+func (d *Docker) inspectIncomplete(ctx context.Context, ref ImageRef) (ImageConfig, error) {
+	config, cached := d.images.get(ref)
+	if cached {
+		return config, nil
 	}
-	for exposed := range in.Config.ExposedPorts {
-		text, protocol, _ := strings.Cut(exposed, "/")
+	read := func(id string) error {
+		in, err := d.inspect(ctx, id)
+		if err == nil {
+			config = imageConfig(in.Config, in.Config.ExposedPorts)
+		}
+		return err
+	}
+	err := d.withScratch(ctx, container.Config{Image: ref.String()}, nil, read)
+	if cerrdefs.IsInvalidArgument(err) { // the image has no command
+		err = d.withScratch(ctx, container.Config{Image: ref.String(), Cmd: []string{placeholderCommand}}, nil, read)
+		config.Command = nil
+	}
+	return config, err
+}
+
+func imageConfig[Port ~string](c *container.Config, ports map[Port]struct{}) ImageConfig {
+	out := ImageConfig{Entrypoint: c.Entrypoint, Command: c.Cmd, Env: c.Env, User: c.User, StopSignal: c.StopSignal,
+		Generated: c.Labels[docker.LabelGenerated] != ""}
+	if c.Healthcheck != nil {
+		out.Health = imageCheck(c.Healthcheck, c.Shell)
+	}
+	for exposed := range ports {
+		text, protocol, _ := strings.Cut(string(exposed), "/")
 		if port, err := strconv.Atoi(text); err == nil && (protocol == "" || protocol == "tcp") {
 			out.Ports = append(out.Ports, port)
 		}
 	}
 	slices.Sort(out.Ports)
-	return out, nil
+	return out
 }
 
 // imageCheck converts a HEALTHCHECK, with Docker's defaults. shell is the image's SHELL.

@@ -74,6 +74,21 @@ func TestFaultEngineFresh(t *testing.T) {
 	u.works("third")
 }
 
+// TestFaultEngineImages runs the Docker tests that depend on containerd's image store or on a new engine. TESTBED_ENGINE
+// selects another one than Docker Engine 29.
+func TestFaultEngineImages(t *testing.T) {
+	if os.Getenv("TESTBED_ENGINE") == "" {
+		t.Setenv("TESTBED_ENGINE", engine29(t))
+	}
+	b := newBed(t, "images", "1", "--feature containerd-snapshotter=true")
+	b.must(t, "load", "busybox:latest")
+	out, err := exec.Command("go", "test", "-v", "-tags", "docker", "-exec", strings.Join(b.command("exec", "1"), " "),
+		"-run", "TestDockerIncomplete|TestDockerAppliesOptions", "paas/builder", "paas/agent", "paas/agent/engine").CombinedOutput()
+	if err != nil || strings.Contains(string(out), "--- SKIP") {
+		t.Fatalf("%v\n%s", err, out)
+	}
+}
+
 // user has an app with two replicas, a static site, and an image made elsewhere.
 type user struct {
 	*machine
