@@ -18,8 +18,8 @@ type Limits struct {
 	// Failures limits the failed orders of one host within FailureWindow.
 	Failures      int
 	FailureWindow time.Duration
-	// Certificates limits the certificates for new names of one registered domain within CertificateWindow. Zero means
-	// no limit. Renewals do not count.
+	// Certificates is the size of a token bucket for the new names of one registered domain. An empty one refills within
+	// CertificateWindow. Zero means no limit. Renewals do not count.
 	Certificates      int
 	CertificateWindow time.Duration
 }
@@ -55,6 +55,8 @@ type HostOrders struct {
 type DomainOrders struct {
 	// Issued lists the times of orders for new names, oldest first.
 	Issued []time.Time `json:"issued,omitempty"`
+	// Refilled is when the bucket would be full after only the orders that are no longer in Issued.
+	Refilled time.Time `json:"refilled,omitzero"`
 	// Until is the earliest time at which the CA accepts the next request.
 	Until time.Time `json:"until,omitzero"`
 	// At is the time of the last order, by the clock that set Until.
@@ -119,7 +121,7 @@ func (o HostOrders) AsOf(now time.Time) HostOrders {
 
 func (o DomainOrders) asOf(now time.Time) DomainOrders {
 	if inFuture(o.At, now) {
-		o.Until = time.Time{}
+		o.Until, o.Refilled = time.Time{}, time.Time{}
 	}
 	return o
 }
@@ -154,6 +156,7 @@ func (o HostOrders) Refuse(now time.Time) HostOrders {
 // Begin records an order for a new name.
 func (o DomainOrders) Begin(l Limits, now time.Time) DomainOrders {
 	o = o.asOf(now)
+	o.Refilled = o.refilledAfter(l, func(t time.Time) bool { return now.Sub(t) >= l.CertificateWindow })
 	o.At, o.Issued = now, append(within(o.Issued, l.CertificateWindow, now), now)
 	return o
 }
@@ -166,17 +169,39 @@ func (o DomainOrders) Undo(began time.Time) DomainOrders {
 
 // Next returns the earliest time at which a new name may be ordered. A time that is not after now means immediately.
 func (o DomainOrders) Next(l Limits, now time.Time) time.Time {
-	o = o.asOf(now)
-	recent := within(o.Issued, l.CertificateWindow, now)
-	if l.Certificates == 0 || len(recent) < l.Certificates {
-		return o.Until
+	if token := o.nextToken(l, now); token.After(now) {
+		return cluster.Later(o.asOf(now).Until, token)
 	}
-	return cluster.Later(o.Until, recent[len(recent)-l.Certificates].Add(l.CertificateWindow))
+	return o.asOf(now).Until
+}
+
+// nextToken returns the time from which the bucket has a token.
+func (o DomainOrders) nextToken(l Limits, now time.Time) time.Time {
+	if l.Certificates == 0 {
+		return time.Time{}
+	}
+	full := o.asOf(now).refilledAfter(l, func(t time.Time) bool { return !inFuture(t, now) })
+	return full.Add(l.tokenInterval() - l.CertificateWindow)
+}
+
+// refilledAfter returns when the bucket is full again after the selected orders.
+func (o DomainOrders) refilledAfter(l Limits, selected func(time.Time) bool) time.Time {
+	full := o.Refilled
+	for _, t := range o.Issued {
+		if selected(t) {
+			full = cluster.Later(full, t).Add(l.tokenInterval())
+		}
+	}
+	return full
+}
+
+func (l Limits) tokenInterval() time.Duration {
+	return l.CertificateWindow / time.Duration(max(1, l.Certificates))
 }
 
 // Explain describes why a host of domain is waiting for its first certificate.
 func (o DomainOrders) Explain(l Limits, domain string, now time.Time) string {
-	if recent := within(o.Issued, l.CertificateWindow, now); l.Certificates > 0 && len(recent) >= l.Certificates {
+	if o.nextToken(l, now).After(now) {
 		return fmt.Sprintf("the CA's rate limit of %d new certificates for %s per %d days has been reached",
 			l.Certificates, domain, int(l.CertificateWindow.Hours()/24))
 	}

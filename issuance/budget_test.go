@@ -34,26 +34,26 @@ func TestFailuresStayWithinTheLimit(t *testing.T) {
 	})
 }
 
-func TestNewNamesStayWithinTheWeek(t *testing.T) {
+func TestNewNamesFollowATokenBucket(t *testing.T) {
 	l := LimitsOf(letsEncrypt)
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	first := now
 	var o DomainOrders
 	ordered := 0
-	for ; now.Before(first.Add(7 * 24 * time.Hour)); now = now.Add(time.Minute) {
-		if !o.Next(l, now).After(now) {
+	for ; now.Before(first.Add(21 * 24 * time.Hour)); now = now.Add(time.Minute) {
+		for !o.Next(l, now).After(now) {
 			o = o.Begin(l, now)
 			ordered++
 		}
-	}
-	if ordered != 50 {
-		t.Errorf("%d names ordered in a week, want 50", ordered)
+		if want := 50 + int(now.Sub(first)/(7*24*time.Hour/50)); ordered != want || len(o.Issued) > 100 {
+			t.Fatalf("after %v: %d names ordered and %d recorded, want %d", now.Sub(first), ordered, len(o.Issued), want)
+		}
 	}
 	if o.Next(l, now).After(now) {
-		t.Errorf("after a week the next one waits until %v", o.Next(l, now))
+		t.Errorf("after 3 weeks the next one waits until %v", o.Next(l, now))
 	}
 	undone := o.Begin(l, now).Undo(now)
-	if len(undone.Issued) >= len(o.Begin(l, now).Issued) {
+	if undone.Next(l, now).After(now) {
 		t.Error("an order that failed still counts")
 	}
 	if other := LimitsOf("https://ca.internal/acme"); o.Next(other, first).After(first) {

@@ -70,7 +70,7 @@ func TestDomainsReportPendingCertificates(t *testing.T) {
 		}
 		keep(issuance.DomainKey(authority, "example.com"), week)
 		if d := domain(); !strings.Contains(d.Missing, "50 new certificates for example.com per 7 days") ||
-			!d.NextTry.Equal(now.Add(7*24*time.Hour)) {
+			!d.NextTry.Equal(now.Add(7*24*time.Hour/50)) {
 			t.Errorf("without room in the week: %+v", d)
 		}
 		keep(issuance.HostKey(authority, "new.example.com"),

@@ -92,13 +92,13 @@ func TestThreeRoutersKeepTheLimitOfFailures(t *testing.T) {
 }
 
 // TestThreeRoutersKeepTheWeeklyLimit: 60 apps come at once. The authority signs 50 new
-// names of a domain in a week; the others follow when it has room again.
+// names of a domain immediately, and 3 more within 12 hours.
 func TestThreeRoutersKeepTheWeeklyLimit(t *testing.T) {
 	routers := threeRouters(t)
 	synctest.Test(t, func(t *testing.T) {
 		begin := time.Now()
 		issued := map[string]time.Time{}
-		for len(issued) < 60 && time.Since(begin) < 10*24*time.Hour {
+		for len(issued) < 60 && time.Since(begin) < 2*24*time.Hour {
 			for i := range 60 {
 				host := fmt.Sprintf("app-%d.apps.example.com", i)
 				o := routers[i%3]
@@ -120,14 +120,14 @@ func TestThreeRoutersKeepTheWeeklyLimit(t *testing.T) {
 			}
 			time.Sleep(12 * time.Hour)
 		}
-		week := 0
+		firstDay := 0
 		for _, at := range issued {
-			if at.Sub(begin) < 7*24*time.Hour {
-				week++
+			if at.Sub(begin) < 24*time.Hour {
+				firstDay++
 			}
 		}
-		if week != 50 || len(issued) != 60 {
-			t.Errorf("%d names in the first week, %d in all; want 50 and 60", week, len(issued))
+		if firstDay != 53 || len(issued) != 60 {
+			t.Errorf("%d names on the first day, %d in all; want 53 and 60", firstDay, len(issued))
 		}
 	})
 }
