@@ -34,6 +34,7 @@ const (
 var (
 	ErrNotFound    = errors.New("the registry does not have the image")
 	ErrRateLimited = errors.New("the registry's rate limit was reached")
+	ErrTooManyTags = fmt.Errorf("the registry lists more than %d pages of tags", maxTagPages)
 )
 
 var (
@@ -144,7 +145,7 @@ func (r *Reader) Tags(ctx context.Context) (all []string, err error) {
 		}
 		at.RawQuery = next.RawQuery // the credentials go to no other host or path
 	}
-	return nil, fmt.Errorf("the registry lists more than %d pages of tags", maxTagPages)
+	return nil, ErrTooManyTags
 }
 
 // request sends a request below the repository's URL, and logs in if the registry asks for that.

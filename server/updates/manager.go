@@ -180,7 +180,7 @@ func (m *Manager) lookUp(ctx context.Context, app *cluster.App, image string) (f
 	if !versioned || app.Service != nil || err != nil && !errors.Is(err, registries.ErrNotFound) {
 		return found, err
 	}
-	tags, err := repository.Tags(ctx)
+	tags, err := findTags(ctx, repository, image)
 	if err != nil && found.Digest != "" && digestSuffices(app.OwnUpdates().Settings.Policy, err) {
 		return found, nil
 	} else if err != nil {
@@ -200,7 +200,7 @@ func (m *Manager) lookUp(ctx context.Context, app *cluster.App, image string) (f
 }
 
 // digestSuffices reports whether a check succeeds although the listing of tags has failed with err. Some registries list
-// no tags, and some repositories have too many.
+// no tags.
 func digestSuffices(policy cluster.UpdatePolicy, err error) bool {
 	if policy == cluster.UpdatesDigest {
 		return !errors.Is(err, registries.ErrRateLimited)
