@@ -63,10 +63,10 @@ func (c *Checker) checkLinks(ctx context.Context, probe engine.Probe) mesh.HostC
 	}
 	for _, protocol := range []string{"tcp", "udp"} {
 		err := inNetworkOf(probe.PID, func() error {
-			client := dns.Client{Net: protocol, Timeout: connectTime}
-			// The gateway responds to a message without a question itself, and asks no other name server.
-			_, _, err := client.ExchangeContext(ctx, new(dns.Msg), netip.AddrPortFrom(cluster.LinkResolver(), 53).String())
-			return err
+			if protocol == "tcp" { // it retransmits
+				return queryGateway(ctx, protocol)
+			}
+			return retryTimeouts(func() error { return queryGateway(ctx, protocol) })
 		})
 		if err != nil {
 			return failed("links", c.config.Firewall(ctx).Advice(),
@@ -75,6 +75,25 @@ func (c *Checker) checkLinks(ctx context.Context, probe engine.Probe) mesh.HostC
 		}
 	}
 	return passed("links", "links work")
+}
+
+// queryGateway sends a message without a question, to which the gateway responds without asking another name server.
+func queryGateway(ctx context.Context, protocol string) error {
+	client := dns.Client{Net: protocol, Timeout: connectTime}
+	_, _, err := client.ExchangeContext(ctx, new(dns.Msg), netip.AddrPortFrom(cluster.LinkResolver(), 53).String())
+	return err
+}
+
+// udpTries is the number of lost datagrams that indicates a firewall. A busy host can lose one.
+const udpTries = 3
+
+func retryTimeouts(query func() error) (err error) {
+	for range udpTries {
+		if err = query(); !os.IsTimeout(err) {
+			break
+		}
+	}
+	return err
 }
 
 // inNetworkOf calls work in the network namespace of a process. The sockets that work opens stay in that namespace.
