@@ -80,6 +80,7 @@ func (j *job) static(ctx context.Context, root *os.Root) (*Result, error) {
 // the text to append to the site's Dockerfile.
 func (j *job) siteRules(root *os.Root, dirs ...string) string {
 	rules := convert.Read(root.FS(), dirs...)
+	rules.OmitSettings(j.settings.Platform.Files)
 	for _, w := range rules.Warnings {
 		j.warn(w)
 	}

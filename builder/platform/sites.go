@@ -5,7 +5,7 @@ import (
 )
 
 // siteRules are the keys that package convert translates, or warns of.
-const siteRules = "redirects rewrites headers routes cleanUrls trailingSlash"
+const siteRules = "redirects rewrites headers cleanUrls"
 
 func netlify(d *Description, f value) {
 	f.skip(siteRules + " dev template context.deploy-preview context.branch-deploy build.ignore")

@@ -50,7 +50,7 @@ RUN $(apt_install ca-certificates)
 COPY local /usr/local
 CMD ["python3"]
 D
-  make_wheels django flask fastapi-core gunicorn uvicorn setuptools
+  make_wheels django flask fastapi-core gunicorn uvicorn setuptools mkdocs sphinx
   build python:3.14 <<'D'
 FROM paas-test/buildpack-deps
 COPY --from=python:3.14-slim /usr/local /usr/local

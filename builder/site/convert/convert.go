@@ -26,12 +26,13 @@ type Result struct {
 	// Warnings name each rule and setting that has no effect.
 	Warnings []string
 
-	file string // being converted
+	file     string            // being converted
+	settings map[string]string // the warning about each file's other settings
 }
 
 // Read converts netlify.toml and vercel.json, each from the first of dirs that has it.
 func Read(fsys fs.FS, dirs ...string) *Result {
-	r := &Result{}
+	r := &Result{settings: map[string]string{}}
 	for _, format := range []struct {
 		name    string
 		convert func(text string) error
@@ -132,6 +133,14 @@ func unsupported(rule map[string]any, known ...string) string {
 func (r *Result) warnAboutSettings(file map[string]any, known ...string) {
 	if keys := otherKeys(file, known...); keys != "" {
 		r.warn("%s: these settings are ignored: %s", r.file, keys)
+		r.settings[r.file] = r.Warnings[len(r.Warnings)-1]
+	}
+}
+
+// OmitSettings removes the warnings about the other settings of files, because the caller has applied those.
+func (r *Result) OmitSettings(files []string) {
+	for _, name := range files {
+		r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return w == r.settings[name] })
 	}
 }
 
