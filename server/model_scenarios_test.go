@@ -152,6 +152,9 @@ func projectScenarios() map[string]string {
 			protect or unprotect @site/web; developer: upgrade a database!; operator: upgrade a database`,
 		"a commit with an earlier tag is held before its migration": `
 			push a commit @shop/web 1 migrate; push a commit @ 3; push a commit @ 1!; approve the commit`,
+		"a commit whose image turns out to be rolled back is held before its migration": `
+			push a commit @shop/web 1 migrate; push a commit @ shared; roll back @shop/store; deploy;
+			push a commit @ 3!; approve the commit`,
 		"a commit does not leave only the direct URL": `
 			push a commit @site/web; copy the URL; push a commit @ no-database!; approve the commit; link`,
 		"secrets outlast a service, but not a project": `

@@ -185,3 +185,18 @@ func TestAPushToAProjectWorksOverSSH(t *testing.T) {
 	c.must("push", "-o", approvalIn(t, c.refused("push", "paas", "main")), "paas", "main")
 	contains(t, c.refs(), last+"\trefs/heads/main")
 }
+
+func TestAPushThatBuildsRolledBackCodeChangesNoService(t *testing.T) {
+	t.Parallel()
+	h := newHostWithDatabases(t)
+	c, f := newProjectClone(h, committedFile+committedDatabase), &followedProject{host: h}
+	c.must("push", "paas", "main")
+	h.mustDeploy("shop-web", procfile("web: ok 2"))
+	h.change(h.client.Rollback(t.Context(), "shop-web", api.Rollback{}))
+	c.commit(map[string]string{"web/Procfile": "web: ok 2", "worker/Procfile": "web: ok 2"})
+	out := c.refused("push", "paas", "main")
+	contains(t, out, "Checking whether web", "nothing was changed", "rolled back")
+	f.wantReleases(3, 1)
+	c.must("push", "-o", approvalIn(t, out), "paas", "main")
+	f.wantReleases(4, 2)
+}

@@ -103,7 +103,7 @@ func (c *checkout) applyAroundRollbacks(ctx context.Context, whole *api.ProjectP
 	}
 	plan, reasons, err := part.judge(ctx)
 	if err == nil && reasons == nil {
-		err = part.apply(control.AsMemberOf(ctx, c.Store.State(), p.Name, cluster.RoleDeveloper), control.NewReport(nil), plan)
+		err = part.checkAndApply(control.AsMemberOf(ctx, c.Store.State(), p.Name, cluster.RoleDeveloper), plan)
 	}
 	if cluster.HasCode(err, "plan_refused") || effect.Missing(err) != nil { // the approval of the whole commit covers it
 		return nil

@@ -46,7 +46,7 @@ func (m *Manager) ApplyCommit(ctx context.Context, name cluster.ProjectName, com
 			return err
 		}
 		if as, allowed := c.actorFor(ctx, plan, reasons); allowed {
-			err := c.apply(as, control.NewReport(nil), plan)
+			err := c.checkAndApply(as, plan)
 			late := effect.Missing(err) // a plan cannot know the effects of an image that is yet to be built
 			if late == nil {
 				return err

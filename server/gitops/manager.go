@@ -114,6 +114,20 @@ func (c *checkout) plan(ctx context.Context) (*api.ProjectPlan, error) {
 	return project.Plan(ctx, c.config.Projects, c.file)
 }
 
+// checkImages refuses a plan whose images need an approval; effect.Missing returns the reasons.
+func (c *checkout) checkImages(ctx context.Context, r *control.Report, plan *api.ProjectPlan) error {
+	return c.config.Projects.CheckImages(ctx, r, c.file, plan, c.commit.Commit)
+}
+
+// checkAndApply carries out a plan for which no user waits, unless its images need an approval.
+func (c *checkout) checkAndApply(ctx context.Context, plan *api.ProjectPlan) error {
+	r := control.NewReport(nil)
+	if err := c.checkImages(ctx, r, plan); err != nil {
+		return err
+	}
+	return c.apply(ctx, r, plan)
+}
+
 // apply carries out a plan. After a failure, its error names the services that were released.
 func (c *checkout) apply(ctx context.Context, r *control.Report, plan *api.ProjectPlan) error {
 	released, err := project.Apply(ctx, commitClient{c.config.Projects.Client(), c.commit}, c.file, plan, r.Prefixed)

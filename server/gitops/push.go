@@ -32,6 +32,12 @@ func (m *Manager) ApplyPush(
 	ctx = control.Unattended(ctx) // the pusher sees the plan only while it is applied
 	return retryStale(func() error {
 		as, plan, err := c.planPush(ctx, r, approval)
+		if err == nil && approval != c.imageApprovalID() {
+			err = c.checkImages(as, r, plan)
+			if missing := effect.Missing(err); missing != nil {
+				return needsApproval(commit.Commit, c.imageApprovalID(), missing.Texts(), nil)
+			}
+		}
 		if err == nil {
 			err = begin()
 		}

@@ -27,6 +27,8 @@ type pass struct {
 	// report is nil in a plan. propose stores a command in an apply.
 	report  *control.Report
 	propose func(command.Command) error
+	// findImage returns the new image of a service in a plan. If it is nil, the plan uses the placeholder.
+	findImage func(*service, *update) cluster.Image
 
 	services []*service
 	// apps has the app of each service, including those that are not in the file.

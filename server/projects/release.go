@@ -92,6 +92,9 @@ func (p *pass) commandFor(s *service, u *update) command.Command {
 	if c.By, c.Description = p.by, s.description(); u.newImage {
 		c.Image, c.Variants, c.PromotedFrom = placeholder(), nil, "" // a new image needs no role where the old one came from
 		c.Prebuilt, c.SourceDigest = s.Image, u.SourceDigest
+		if p.findImage != nil {
+			c.Image = p.findImage(s, u)
+		}
 	}
 	return c
 }
