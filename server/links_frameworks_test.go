@@ -6,6 +6,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/effect"
 )
 
 func laravelFiles() map[string]string {
@@ -80,5 +81,26 @@ func TestFrameworkVariablesOfAReviewAppLeadToItsOwnDatabase(t *testing.T) {
 			!strings.Contains(env["DATABASE_URL"].Reveal(), own.Reveal()) {
 			t.Errorf("%+v has the password %q", r, own.Reveal())
 		}
+	})
+}
+
+func TestLaravelReturnsToSQLiteOnlyOnRequest(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, ctx := newLinkedBlog(t), t.Context()
+		h.configure("blog", "A=1")
+		h.configure("blog", "DATABASE_VARIABLES=laravel", "A=2")
+		h.change(h.client.Rollback(ctx, "blog", api.Rollback{}))
+		h.wantReplicaVariables("blog", "A=1", "DB_CONNECTION=pgsql", "DB_HOST=db.internal")
+
+		for _, in := range []api.ChangeConfig{{Unset: []string{"DATABASE_VARIABLES"}}, assignments("DATABASE_VARIABLES=off")} {
+			if p, err := h.client.Preview(ctx, "blog", api.PreviewRequest{Config: &in}); err != nil || p.Effects.OfKind(effect.MovesData) == nil {
+				t.Errorf("%+v: %+v, %v", in, p, err)
+			}
+		}
+		h.configure("blog", "DB_CONNECTION=sqlite")
+		h.wantReplicaVariables("blog", "DB_HOST=")
+		h.change(h.client.Rollback(ctx, "blog", api.Rollback{}))
+		h.wantReplicaVariables("blog", "DB_HOST=db.internal")
+		wantKind(t, errorOf(h.client.Rollback(ctx, "blog", api.Rollback{})), cluster.KindConflict, "data_move")
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/services/dbenv"
 )
 
 // Kept returns the variables that must stay as they are when the app returns to the release old, sorted.
@@ -58,6 +59,9 @@ func (r *Resolver) reasonsToKeep(old *cluster.Release) (map[string]string, error
 		if a, b := r.app.Config[key], old.Config[key]; !bytes.Equal(a.Box, b.Box) || !slices.Equal(a.Links, b.Links) {
 			reasons[key] = r.reasonToKeep(key, now[key], then[key])
 		}
+	}
+	if old.Version < r.app.Current { // the retry of a later release is meant to change them
+		reasons[dbenv.Setting] = reasonToKeepGroups(now, then)
 	}
 	r.keepTogether(reasons, now, then)
 	return reasons, nil

@@ -33,6 +33,7 @@ func (r *Resolver) databases(release *cluster.Release) (uses, error) {
 			all[key] = unmanagedDatabase + url[1]
 		}
 	}
+	all.addLaravel(values)
 	return all, err
 }
 
