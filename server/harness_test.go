@@ -520,13 +520,16 @@ func (s *stubImages) Build(ctx context.Context, r builder.Request) (*builder.Res
 		Rollout: cluster.Rollout{MinHealthy: time.Millisecond, Drain: 2 * time.Second},
 		Env:     map[string]cluster.Redacted{"FROM_APP_JSON": "yes"}, Phases: map[string]time.Duration{"push": time.Millisecond},
 		Image: cluster.Image{Repository: "apps/" + string(r.App), Digest: fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(source+base)))},
-		Bases: []cluster.Base{from}}
+		Bases: []cluster.Base{from}, Detection: r.Detection}
 	if r.Archive != nil {
 		out.Method, out.Image.Digest = builder.MethodArchive, fmt.Sprintf("sha256:%x", sha256.Sum256([]byte("archive"+base)))
 	}
 	if text, err := os.ReadFile(filepath.Join(r.Dir, "paas.toml")); err == nil && r.Dir != "" {
 		if manifest, err := detect.ParseManifest(text); err == nil {
 			out.GitRetentionDays = manifest.GitRetentionDays
+			if version := manifest.Build.Detection; version != 0 {
+				out.Detection = map[int]int{1: 0, 2: 2}[version]
+			}
 		}
 	}
 	for t, command := range procs {

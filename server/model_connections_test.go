@@ -24,7 +24,10 @@ func connectionsOf(replica mesh.Assignment) (all []connection) {
 	for _, key := range slices.Sorted(maps.Keys(replica.Env)) {
 		value := replica.Env[key].Reveal()
 		if prefix, found := strings.CutSuffix(key, "DB_HOST"); found {
-			all = append(all, connection{key, value, replica.Env[prefix+"DB_USER"].Reveal(), replica.Env[prefix+"DB_PASSWORD"].Reveal()})
+			user := cmp.Or(replica.Env[prefix+"DB_USERNAME"], replica.Env[prefix+"DB_USER"])
+			all = append(all, connection{key, value, user.Reveal(), replica.Env[prefix+"DB_PASSWORD"].Reveal()})
+		} else if key == "PGHOST" {
+			all = append(all, connection{key, value, replica.Env["PGUSER"].Reveal(), replica.Env["PGPASSWORD"].Reveal()})
 		} else if u, err := url.Parse(value); err == nil && u.User != nil {
 			password, _ := u.User.Password()
 			all = append(all, connection{key, u.Hostname(), u.User.Username(), password})

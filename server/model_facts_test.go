@@ -55,6 +55,8 @@ type history struct {
 	// patches has the patch version of each third-party image by digest, and writers that of the last one in each volume.
 	patches map[string]int
 	writers map[cluster.VolumeID]int
+	// detected has "DIGEST VERSION" for each image that has run, with the version of the detection that built it.
+	detected map[string]bool
 	// homes has the project of each app and volume, also after the app is gone.
 	homes map[string]*modelProject
 	// restorePoints has the backupKey of each manual backup. shortestRetention is the lowest value that the setting has had.
@@ -67,7 +69,7 @@ func newHistory() history {
 		markers: map[string]marker{}, shared: map[string]bool{}, ownRules: map[string]map[string]ownRule{},
 		migrated: map[string]bool{}, rejected: map[string]bool{}, patches: map[string]int{}, writers: map[cluster.VolumeID]int{},
 		unlinked: map[string]bool{}, outlived: map[string]bool{}, homes: map[string]*modelProject{},
-		restorePoints: map[string]bool{}, shortestRetention: cluster.BackupsKept}
+		detected: map[string]bool{}, restorePoints: map[string]bool{}, shortestRetention: cluster.BackupsKept}
 }
 
 func (m *model) wasAsked(key string) bool {
@@ -137,7 +139,7 @@ func (m *model) observeApps() error {
 		label := m.label(app.Name)
 		view := m.views[label]
 		for _, replica := range m.replicas(app.Name) {
-			errs = append(errs, m.observeMounts(view, replica))
+			errs = append(errs, m.observeMounts(view, replica), m.observeGroups(app, replica))
 			if !st.Temporary(app) {
 				errs = append(errs, m.observeSecrets(view.app, replica), m.observeProcess(app, replica))
 			}
@@ -146,6 +148,7 @@ func (m *model) observeApps() error {
 			continue
 		}
 		m.facts[label+" release"], m.facts[label+" jobs"] = app.Latest.String(), view.app.Jobs["report"].Schedule
+		m.observeDetection(app)
 		if st.ServesWeb(app) {
 			m.recordOptional(label+" URL", view.app.URL)
 			m.recordOptional(label+" visitors", fmt.Sprint("closed: ", m.closed(app.Name)))

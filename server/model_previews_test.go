@@ -97,8 +97,8 @@ func (m *model) expect(app cluster.AppName) func(*api.Preview) error {
 	return func(p *api.Preview) error {
 		if downtime := !overlapped(); was.ID != "" {
 			now := replica()
-			return compareReplicas(p, was, now, downtime, slices.DeleteFunc(redefined(config, m.current(app).Config),
-				func(key string) bool { return was.Env[key] != now.Env[key] }))
+			unknown := slices.DeleteFunc(redefined(config, m.current(app).Config), func(key string) bool { return was.Env[key] != now.Env[key] })
+			return compareReplicas(p, was, now, downtime, append(unknown, derived(config, m.current(app).Config)...))
 		}
 		return nil
 	}

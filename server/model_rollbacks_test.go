@@ -69,6 +69,10 @@ func (m *model) rollBackWith(app cluster.AppName, in api.Rollback, answer consen
 func (m *model) askRollback(app cluster.AppName, in api.Rollback) {
 	if m.ask(app, "image", toRegress); !in.KeepConfig {
 		m.ask(app, "variable", "shared variable")
+		m.askMissingGroups(app)
+	}
+	if in.Again {
+		m.ask(app, "group", "detection")
 	}
 	for r := range m.state().Releases(app) {
 		if _, same := r.Processes[m.processOf(app)]; !same { // settings end with their process type, and return with its release

@@ -69,6 +69,10 @@ func appScenarios() map[string]string {
 			open a window @blog 3; open a window`,
 		"an update does not delete the files of a service without its volume": `
 			open a window @shop/web; detach the volume; open a window`,
+		"an app keeps its detection and its database variables": `
+			choose a detection @staging; deploy Laravel; set database variables @ 2; roll back @ 1; rename; rotate;
+			agent: set database variables @ 3!; rehearse; review; restore a database and link it; change the leader; deploy;
+			choose a detection @ 2; roll back; unlink`,
 		"a role ends with its app": `
 			restore a volume and attach it; blog's developer: attach an old volume; staging's owner: deploy!;
 			look around; destroy and recreate; blog's developer: deploy!; grant roles;
