@@ -17,7 +17,7 @@ import (
 
 // The plain form: Heroku's, so that it reads the same in git's "remote:" lines,
 // in CI logs and in a pipe. Lines are only ever appended. They have at most plainWidth
-// columns, except for hints and for warnings with a command.
+// columns, except for hints and for lines with a command.
 const (
 	plainWidth  = 100
 	stepPrefix  = "-----> "
@@ -26,6 +26,9 @@ const (
 	// maxPlainText bounds what one piece of news may print.
 	maxPlainText = 16 << 10
 )
+
+// commandRE finds a command that a message suggests.
+var commandRE = cluster.Pattern(`(: |\brun |["\x60])(paas|git|docker|npm|npx|pnpm|yarn|bun|bundle|composer|go|uv|poetry|cargo|mix) [a-z-]`)
 
 // RenderPlain writes p for people without a terminal. Whatever an app made up
 // (output, reasons) cannot move the cursor or colour anything.
@@ -37,11 +40,7 @@ func RenderPlain(w io.Writer, p Progress) {
 	case ProgressInstance:
 		out.put(linePrefix, instanceText(p))
 	case ProgressWarning:
-		if strings.Contains(p.Text, ": paas ") {
-			out.putAdvice(p.Text)
-		} else {
-			out.put(errorPrefix, p.Text)
-		}
+		out.put(errorPrefix, p.Text)
 	case ProgressDone:
 		out.done(p)
 	case ProgressFailed:
@@ -151,10 +150,14 @@ func round(d time.Duration) time.Duration {
 
 // wrap breaks text into lines of at most width runes, at spaces if there are
 // some, and never returns none. What continues a line is indented as it is, and
-// by two columns more.
+// by two columns more. A line with a command stays whole, so that it can be copied.
 func wrap(text string, width int) []string {
 	var out []string
 	for line := range strings.SplitSeq(text, "\n") {
+		if len(line) <= width || commandRE().MatchString(line) {
+			out = append(out, line)
+			continue
+		}
 		rest := []rune(line)
 		indent := []rune(strings.Repeat(" ", min(len(line)-len(strings.TrimLeft(line, " ")), width/2-2)+2)) // below half of it: each line brings us on
 		for len(rest) > width {

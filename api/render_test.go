@@ -45,7 +45,11 @@ func TestPlainProgress(t *testing.T) {
 func TestPlainProgressKeepsCommandsOnOneLine(t *testing.T) {
 	const command = "paas rollback v12 --again --env API_KEY=VALUE -a blog"
 	advice := strings.Repeat("word ", 14) + "retry: " + command
-	for _, p := range []api.Progress{{Kind: api.ProgressWarning, Text: advice}, {Kind: api.ProgressFailed, Error: &cluster.Error{Hint: advice}}} {
+	for _, p := range []api.Progress{
+		{Kind: api.ProgressWarning, Text: advice}, {Kind: api.ProgressLine, Text: advice}, {Kind: api.ProgressStep, Text: advice},
+		{Kind: api.ProgressWarning, Text: strings.Replace(advice, "retry: ", "first: git add . && ", 1)},
+		{Kind: api.ProgressFailed, Error: &cluster.Error{Hint: advice}}, {Kind: api.ProgressFailed, Error: &cluster.Error{Reason: advice}},
+	} {
 		var b bytes.Buffer
 		if api.RenderPlain(&b, p); !strings.Contains(b.String(), command+"\n") {
 			t.Errorf("the command is split:\n%s", &b)
@@ -62,7 +66,7 @@ func checkPlain(t *testing.T, out string) {
 	inHint := false
 	for line := range strings.SplitSeq(strings.TrimSuffix(out, "\n"), "\n") {
 		inHint = inHint || strings.HasPrefix(line, " !     hint:")
-		if n := utf8.RuneCountInString(line); n > 100 && !inHint {
+		if n := utf8.RuneCountInString(line); n > 100 && !inHint && !api.CommandRE().MatchString(line) {
 			t.Errorf("%d columns: %q", n, line)
 		}
 		for _, r := range line {
