@@ -32,6 +32,26 @@ func TestANewAppKeepsThePortOnWhichItListens(t *testing.T) {
 	}
 }
 
+func TestAPortIsAdoptedAgainAfterAFailedFirstDeployment(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		time.AfterFunc(4*time.Second, func() {
+			h.agent.mu.Lock()
+			defer h.agent.mu.Unlock()
+			h.agent.crashing = []string{"blog v1"}
+		})
+		_, progress, err := h.deploy("blog", procfile("web: listen 3000\n"))
+		if contains(t, progress.String(), "paas uses port 3000"); err == nil {
+			t.Fatal("the first deployment has succeeded")
+		}
+		if r, _ := h.server.Store.State().Release("blog", 1); r.Processes["web"].Port != 3000 {
+			t.Error("a retry would lack the port")
+		}
+		h.mustDeploy("blog", procfile("web: listen 4000\n"))
+	})
+}
+
 func TestSettingsComeWithTheirDeployment(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
