@@ -89,6 +89,8 @@ type DeployResult struct {
 	Preview *Preview `json:"preview,omitempty"`
 	// Rehearsal is set after a request for a rehearsal.
 	Rehearsal *RehearsalResult `json:"rehearsal,omitempty"`
+	// Problem is set if a first release is deployed but has failed its first request, as in "web.1 crashed on GET /".
+	Problem string `json:"problem,omitempty"`
 	// Incidental marks the retry of a failed first release that a link has started. Only the server sets it.
 	Incidental bool `json:"-"`
 }

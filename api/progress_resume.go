@@ -126,6 +126,16 @@ func (c *Client) repeatable(ctx context.Context, q rest.Request, report func(Pro
 	})
 }
 
+// RecordProblem returns a receiver that passes progress on to report, and copies the Problem of its result into r.
+func (r *DeployResult) RecordProblem(report func(Progress)) func(Progress) {
+	return func(p Progress) {
+		if p.Kind == ProgressDone && p.Result != nil {
+			r.Problem = p.Result.Problem
+		}
+		report(p)
+	}
+}
+
 func orDiscard(report func(Progress)) func(Progress) {
 	if report == nil {
 		return func(Progress) {}
@@ -174,7 +184,7 @@ func (c *Client) followRelease(ctx context.Context, res *DeployResult, b *cluste
 			continue
 		}
 		res.Release, res.Deployment = x.Release, x.ID
-		return c.WatchDeployment(ctx, res.App, x.ID, report)
+		return c.WatchDeployment(ctx, res.App, x.ID, res.RecordProblem(report))
 	}
 	if b.Resumes == 0 || b.Deployment != "" {
 		return interrupted

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -38,9 +39,12 @@ func TestFirstRequestWarnsOfABrokenApp(t *testing.T) {
 			h.createApp("blog")
 			h.must(errorOf(h.client.ChangeConfig(t.Context(), "blog", assignments("STUB_RESPONSE="+how))))
 			began := time.Now()
-			_, n, err := h.deploy("blog", procfile("web: ok\n"))
+			res, n, err := h.deploy("blog", procfile("web: ok\n"))
 			h.must(err)
-			for _, text := range []string{want, "GET /", "hello from web.1", "paas logs -a blog"} {
+			if strings.Contains(n.String(), "is live") != (want == "") || !strings.Contains(res.Problem, want) {
+				t.Errorf("problem %q after:\n%s", res.Problem, n)
+			}
+			for _, text := range []string{want, "v1 is deployed, but", "GET /", "hello from web.1", "paas logs -a blog"} {
 				if text != "" && strings.Contains(n.String(), text) != (want != "") {
 					t.Errorf("%q in:\n%s", text, n)
 				}
@@ -53,4 +57,28 @@ func TestFirstRequestWarnsOfABrokenApp(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A client also follows a deployment in this way after a leader change.
+func TestFirstRequestFollowsARetry(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		_, _, err := h.deploy("blog", procfile("web: needs STUB_RESPONSE\n"))
+		wantKind(t, err, cluster.KindRolloutFailed, "rollout.crashed")
+		res, err := h.client.Rollback(t.Context(), "blog", api.Rollback{To: 1, Again: true, Config: new(assignments("STUB_RESPONSE=crash"))})
+		h.must(err)
+		for range 2 {
+			var last api.Progress
+			h.must(h.client.WatchDeployment(t.Context(), "blog", res.Deployment, res.RecordProblem(func(p api.Progress) { last = p })))
+			if last.Text != "v2 is deployed, but "+res.Problem {
+				t.Errorf("%q with the problem %q", last.Text, res.Problem)
+			}
+		}
+		for a := range h.server.Store.State().ReplicasOf("blog") {
+			if a.Observed.Restarts > 1 {
+				t.Errorf("%s got %d requests", a.Instance(), a.Observed.Restarts)
+			}
+		}
+	})
 }

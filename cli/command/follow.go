@@ -161,7 +161,7 @@ func (p plainRenderer) close(display.Glyph) { p.Close() }
 func (in *Invocation) Watch(ctx context.Context, res *api.DeployResult) error {
 	return in.Follow(ctx, func() DetachNotice { return in.LeaveDeployment(res) },
 		func(ctx context.Context, report func(api.Progress)) error {
-			return in.Client.WatchDeployment(ctx, in.App, res.Deployment, report)
+			return in.Client.WatchDeployment(ctx, in.App, res.Deployment, res.RecordProblem(report))
 		})
 }
 
@@ -195,6 +195,10 @@ func (in *Invocation) Report(res *api.DeployResult, took time.Duration) error {
 	case in.Bool("detach"):
 		in.Out.Done("%s is being deployed (deployment %s)", res.Release, res.Deployment)
 		in.Out.Next("paas deployments watch " + string(res.Deployment) + " -a " + string(in.App))
+	case res.Problem != "":
+		s := in.Out.OutStyle
+		in.Out.Printf("%s %s is deployed, but %s  %s  %s\n", s.Mark(display.Warn), res.Release, format.OneLine(res.Problem), res.URL,
+			s.Dim(format.Elapsed(took)))
 	default:
 		in.Out.Done("%s is live  %s  %s", res.Release, res.URL, in.Out.OutStyle.Dim(format.Elapsed(took)))
 	}

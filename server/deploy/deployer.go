@@ -58,6 +58,8 @@ type Deployer struct {
 	running   map[cluster.BuildID]context.CancelCauseFunc // guarded by mu
 	sources   map[string]bool                             // directories of sources in use; guarded by mu
 	proposals map[chan struct{}]bool                      // each is closed at the end of a Session.propose; guarded by mu
+
+	firstRequests map[cluster.DeploymentID]func() firstResponse // guarded by mu
 }
 
 // New returns a Deployer. It starts nothing.
@@ -73,6 +75,8 @@ func New(p *control.Plane, c Config) *Deployer {
 		running:   map[cluster.BuildID]context.CancelCauseFunc{},
 		sources:   map[string]bool{},
 		proposals: map[chan struct{}]bool{},
+
+		firstRequests: map[cluster.DeploymentID]func() firstResponse{},
 	}
 	d.releaser = &releaser{Deployer: d, assign: f.Assigner(), oneOffs: f.OneOffs(), node: c.Node}
 	return d

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/server/control"
@@ -24,47 +25,87 @@ import (
 const (
 	// firstRequestTime limits each wait: for the response, for the report of a crash, and for the log.
 	firstRequestTime = 2 * time.Second
+	// firstRequestWindow is how long after its end a deployment gets the request. It covers the election of a leader.
+	firstRequestWindow = time.Minute
 	// logDelay lets an app log an error after its response.
 	logDelay = 200 * time.Millisecond
 	// maxResponseBytes limits what is read of the response.
 	maxResponseBytes = 256 << 10
 )
 
-// checkFirstRequest requests / from an app's first release, of which the health check has only seen an open port. It warns
-// of a crash or a server error. Anything else proves nothing: the app may be slow, or use another protocol.
-func (s *Session) checkFirstRequest(ctx context.Context) {
-	st := s.d.Store.State()
-	rel, replica := uncheckedReplica(st, s.App, s.Result.Deployment)
+// firstResponse is the result of a first request. problem is that of api.DeployResult, and details has the log and the fix.
+type firstResponse struct {
+	problem string
+	details []string
+}
+
+// checkFirstRequest sets res.Problem, and reports its details, if a first deployment has just ended and fails a request. All
+// clients that follow the deployment share that request, also those that come from an earlier leader.
+func (d *Deployer) checkFirstRequest(ctx context.Context, r *control.Report, res *api.DeployResult) {
+	st, id := d.Store.State(), res.Deployment
+	rel, replica := uncheckedReplica(st, id, time.Now())
 	if replica == nil {
 		return
 	}
-	node, err := s.d.releaser.node(replica.Node)
-	if err != nil {
-		return
+	d.mu.Lock()
+	if d.firstRequests[id] == nil {
+		d.firstRequests[id] = sync.OnceValue(func() firstResponse { return d.sendFirstRequest(context.WithoutCancel(ctx), st, rel, replica) })
+		time.AfterFunc(firstRequestWindow, func() {
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			delete(d.firstRequests, id)
+		})
 	}
-	to := mesh.ConnectRequest{App: rel.App, Instance: replica.Instance(), Allocation: replica.ID, Port: rel.Processes[replica.Type].Port}
-	switch status, err := requestRoot(ctx, node, to, s.d.AppURL(st, rel.App)); {
-	case status >= http.StatusInternalServerError:
-		s.Report.Warn(fmt.Sprintf("%s is deployed, but responded to GET / with status %d", rel.Version, status))
-	case errors.Is(err, io.ErrUnexpectedEOF) && s.d.awaitCrash(ctx, replica):
-		s.Report.Warn(fmt.Sprintf("%s is deployed, but %s crashed on GET /", rel.Version, replica.Instance()))
-	default:
-		return
-	}
-	log := recentLog(ctx, node, replica)
-	for _, line := range fleet.Tail(log, fleet.CrashLogLines, fleet.CrashLogBytes) {
-		s.Report.Warn(replica.Instance() + " | " + line) // a terminal hides plain lines when their step succeeds
-	}
-	for line := range strings.SplitSeq(diagnosis.OfRequest(st, s.App, rel, log), "\n") {
-		s.Report.Warn(line)
+	request := d.firstRequests[id]
+	d.mu.Unlock()
+	response := request()
+	res.Problem = response.problem
+	for _, line := range response.details {
+		r.Warn(line) // a terminal hides plain lines when their step succeeds
 	}
 }
 
-// uncheckedReplica returns a web replica if the deployment is the app's first and had only a TCP check, and otherwise nil.
+// sendFirstRequest requests / from a replica, of which the health check has only seen an open port. Only a crash or a server
+// error is a problem. Anything else proves nothing: the app may be slow, or use another protocol.
+func (d *Deployer) sendFirstRequest(ctx context.Context, st *cluster.State, rel *cluster.Release, replica *cluster.Allocation) (f firstResponse) {
+	node, err := d.releaser.node(replica.Node)
+	if err != nil {
+		return f
+	}
+	to := mesh.ConnectRequest{App: rel.App, Instance: replica.Instance(), Allocation: replica.ID, Port: rel.Processes[replica.Type].Port}
+	switch status, err := requestRoot(ctx, node, to, d.AppURL(st, rel.App)); {
+	case status >= http.StatusInternalServerError:
+		f.problem = fmt.Sprintf("%s responded to GET / with status %d", replica.Instance(), status)
+	case errors.Is(err, io.ErrUnexpectedEOF) && d.awaitCrash(ctx, replica):
+		f.problem = replica.Instance() + " crashed on GET /"
+	default:
+		return f
+	}
+	log := recentLog(ctx, node, replica)
+	f.details = []string{f.problem}
+	for _, line := range fleet.Tail(log, fleet.CrashLogLines, fleet.CrashLogBytes) {
+		f.details = append(f.details, replica.Instance()+" | "+line)
+	}
+	f.details = append(f.details, strings.Split(diagnosis.OfRequest(st, st.LookupApp(rel.App), rel, log), "\n")...)
+	return f
+}
+
+// resultText is the last word on a deployment that has succeeded.
+func (d *Deployer) resultText(app cluster.AppName, res *api.DeployResult) string {
+	if res.Problem != "" {
+		return fmt.Sprintf("%s is deployed, but %s", res.Release, res.Problem)
+	}
+	return d.LiveText(app, res.Release)
+}
+
+// uncheckedReplica returns a web replica if the deployment is recent, its app's first, and had only a TCP check.
 // A Compose service is left out, because it may need services that start after it.
-func uncheckedReplica(st *cluster.State, app *cluster.App, id cluster.DeploymentID) (*cluster.Release, *cluster.Allocation) {
+func uncheckedReplica(st *cluster.State, id cluster.DeploymentID, now time.Time) (*cluster.Release, *cluster.Allocation) {
 	x, err := st.Deployment(id)
-	if err != nil || x.From != 0 || app.Service != nil || app.Child != nil {
+	if err != nil || x.From != 0 || now.Sub(x.FinishedAt) > firstRequestWindow {
+		return nil, nil
+	}
+	if app := st.LookupApp(x.App); app == nil || app.Service != nil || app.Child != nil {
 		return nil, nil
 	}
 	rel, err := st.Release(x.App, x.Release)

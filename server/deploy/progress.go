@@ -57,7 +57,9 @@ func (d *Deployer) WatchDeployment(ctx context.Context, app cluster.AppName, id 
 		r.Failed(e, LogOf(err))
 		return e
 	}
-	r.Done(d.LiveText(app, x.Release), &api.DeployResult{App: app, Release: x.Release, Deployment: id, URL: d.AppURL(st, app)})
+	res := &api.DeployResult{App: app, Release: x.Release, Deployment: id, URL: d.AppURL(st, app)}
+	d.checkFirstRequest(ctx, r, res)
+	r.Done(d.resultText(app, res), res)
 	return nil
 }
 

@@ -142,7 +142,7 @@ func (s *Session) Release(ctx context.Context, a *releaseplan.Artifact, o releas
 	for _, text := range plan.Advice {
 		s.Report.Warn(text)
 	}
-	s.checkFirstRequest(ctx)
+	s.d.checkFirstRequest(ctx, s.Report, s.Result)
 	return nil
 }
 
@@ -191,7 +191,7 @@ func (d *Deployer) Finish(
 	case res.Release == 0:
 		r.Done("nothing was released: the new image is identical", res)
 	default:
-		r.Done(d.LiveText(app, res.Release), res)
+		r.Done(d.resultText(app, res), res)
 	}
 	return res, nil
 }
