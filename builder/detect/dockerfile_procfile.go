@@ -9,7 +9,8 @@ import (
 	"paas/cluster"
 )
 
-var processManagerRE = cluster.Pattern(`\b(Procfile|foreman|honcho|overmind|hivemind|forego|goreman)\b`)
+// processManagerRE matches code whose last line starts all processes of the Procfile.
+var processManagerRE = cluster.Pattern(`(\b(foreman|honcho|overmind|forego|goreman)\W+start|\bhivemind|[ "'/]Procfile)["'\])]*\s*$`)
 
 // PreferImageCommand removes the lines of the Procfile that a Dockerfile's CMD runs itself. The note explains that, and is ""
 // if nothing was removed.
@@ -23,11 +24,12 @@ func (s Settings) PreferImageCommand(fsys fs.FS, found Detection) (_ Settings, n
 		return s, ""
 	}
 	code := cmd.Original + "\n" + shellCommentRE().ReplaceAllString(textOf(fsys, localPath(cmd.Next.Value)), "")
-	managed := processManagerRE().MatchString(code) && !strings.Contains(code, "Procfile.")
+	managed := processManagerRE().MatchString(code)
 	switch web := s.WebCommand(); {
 	case managed:
 		note = "the Dockerfile's CMD runs the Procfile, so all of its processes share one container"
-	case cmd.Next.Next == nil && !strings.Contains(web+cmd.Next.Value, " ") && path.Base(web) == path.Base(cmd.Next.Value):
+	case cmd.Next.Next == nil && !strings.Contains(web+cmd.Next.Value, " ") && path.Base(web) == path.Base(cmd.Next.Value) &&
+		!IsFile(fsys, localPath(web)):
 		note = "web runs the Dockerfile's CMD, which has the path of the Procfile's program"
 	default:
 		return s, ""

@@ -37,6 +37,11 @@ func NeedsDatabase(command string) bool { return databaseStepRE().MatchString(co
 // CallsNode reports whether shell code runs Node or one of its package managers.
 func CallsNode(code string) bool { return nodeStepRE().MatchString(code) }
 
+// ReleasesFromBuild reports whether the release command was taken out of a platform's build command.
+func (s Settings) ReleasesFromBuild() bool {
+	return s.splitRelease && s.Platform.Commands[cluster.ProcessRelease] != ""
+}
+
 // adoptBuild applies the platform's settings for a generated Dockerfile.
 func (s *Settings) adoptBuild(fsys fs.FS, method Method) {
 	b, p := &s.Manifest.Build, &s.Platform
@@ -65,7 +70,7 @@ func (s *Settings) adoptBuild(fsys fs.FS, method Method) {
 		return
 	}
 	build, migrations := splitBuild(fsys, method, pythonRunnerRE().ReplaceAllString(p.Build, ""))
-	if migrations != "" { // a build cannot reach the database
+	if s.splitRelease = migrations != ""; s.splitRelease { // a build cannot reach the database
 		p.Commands[cluster.ProcessRelease] = strings.TrimSuffix(migrations+" && "+p.Commands[cluster.ProcessRelease], " && ")
 	}
 	for t, line := range p.Commands {

@@ -57,9 +57,10 @@ type Settings struct {
 	// Place is zero if nothing outside the app's folder may be read.
 	Place Place
 
-	implied  Implied
-	ownStart bool // the app's settings have the web command
-	keepsWeb bool // the other processes are a platform's, which has a web process too
+	implied      Implied
+	splitRelease bool // the platform's release command has steps of its build command
+	ownStart     bool // the app's settings have the web command
+	keepsWeb     bool // the other processes are a platform's, which has a web process too
 }
 
 // Place is the folder of an app in its repository.

@@ -84,7 +84,19 @@ func TestScriptsRunWithoutAManifest(t *testing.T) {
 func TestMigrationsLeaveTheBuildScript(t *testing.T) {
 	app := tree{"package.json": `{"devDependencies": {"prisma": "6"}, "scripts": {"start": "node a.js",
 		"prebuild": "npm run migrate", "migrate": "prisma migrate deploy", "build": "npx prisma db seed && tsc", "x": "prisma db push"}}`}
+	building := func(script string) tree {
+		return tree{"package.json": `{"scripts": {"start": "a", "m": "prisma db push", "build": "` + script + `"}}`}
+	}
 	cases{
+		"not for another database":   {building("DATABASE_URL=x npm run m && DATABASE_URL=x prisma db push"), "!release="},
+		"not on a condition":         {building("[ $A ] || npm run m"), "!release="},
+		"not from another directory": {building("cd a && npm run m"), "!release="},
+		"not with arguments":         {building("npm run m -- --schema a"), "!release="},
+		"not a reset":                {building("prisma db push --force-reset"), "!release="},
+		"not for SQLite":             {app.with("prisma/schema.prisma", `provider = "sqlite"`), "!release="},
+		"once in a cycle":            {building("run-s m build m"), "release=[prisma db push]"},
+		"before those of a platform": {building("npm run m").with("railway.toml", "build.buildCommand = 'npm run build && prisma db seed'"),
+			"release runs: prisma db push && prisma db seed"},
 		"in their order": {app, "release runs: prisma migrate deploy && npx prisma db seed (moved|" +
 			`"migrate":"true"}|RUN cp /tmp/package.json .|keeping all devDependencies`},
 		"not with a release command": {app.with("Procfile", "release: own"), "release=[own]|!/tmp/package.json"},
@@ -97,19 +109,25 @@ func TestTheRightProgramStarts(t *testing.T) {
 		return tree{"package.json": `{"scripts": {"build": "tsc", "start": "` + script + `"}}`}
 	}
 	cases{
-		"after its build":     {start("npm run build && node a.js"), `CMD ["node", "a.js"]|!$PATH npm run build`},
-		"after another build": {start("vite build && node a.js"), `CMD ["node", "a.js"]|$PATH vite build`},
-		"after another step":  {start("node wait.js && tsc && node a.js"), "web runs: node wait.js && tsc"},
-		"a daemon":            {tree{"go.mod": "module shop", "cmd/shop/a.go": "package main", "cmd/shopd/a.go": "package main"}, "web runs: /app/bin/shopd"},
-		"at the path of CMD":  {goApp.with("Dockerfile", "FROM x\nCMD ./bin/shop", "Procfile", "web: shop\nworker: w"), "web=[]|worker=[w]"},
+		"after its build":           {start("npm run build && node a.js"), `CMD ["node", "a.js"]|!$PATH npm run build`},
+		"after another build":       {start("vite build && node a.js"), `CMD ["node", "a.js"]|$PATH vite build`},
+		"after another step":        {start("node wait.js && tsc && node a.js"), "web runs: node wait.js && tsc"},
+		"after a step for run time": {start("npm run build:env && node a.js"), "web runs: npm run build:env"},
+		"not a namesake":            {tree{"Dockerfile": "FROM x\nCMD a/run", "Procfile": "web: b/run", "b/run": ""}, "web=[b/run]"},
+		"Foreman only in development": {tree{"Dockerfile": "FROM x\nCMD ./run", "Procfile": "web: a\nworker: b",
+			"run": "[ $DEV ] && exec foreman start\nexec puma"}, "worker=[b]"},
+		"not a webhook as a worker": {tree{"bot.py": "import flask"}, "refused"},
+		"a daemon":                  {tree{"go.mod": "module shop", "cmd/shop/a.go": "package main", "cmd/shopd/a.go": "package main"}, "web runs: /app/bin/shopd"},
+		"at the path of CMD":        {goApp.with("Dockerfile", "FROM x\nCMD ./bin/shop", "Procfile", "web: shop\nworker: w"), "web=[]|worker=[w]"},
 	}.run(t)
 }
 
 func TestABuildCommandGetsNode(t *testing.T) {
 	app := goApp.with("ui/package.json", `{"scripts": {"build": "vite build"}}`, "ui/.nvmrc", "22", "Makefile", "TAGS = sqlite_fts5")
 	cases{
-		"suggested": {app, `command = "cd ui && npm install --include=dev && npm run build"|!node:|timetzdata,sqlite_fts5`},
-		"set":       {app.with("paas.toml", "build.command = 'cd ui && npm run build'"), "--from=node:22-slim|--from=build /src/ui/|!does not run"},
-		"Railway's": {django.with("railway.toml", "build.buildCommand = 'npm ci && npm run css'"), "--from=node:|sh -c 'npm ci && npm run css'"},
+		"suggested":    {app, `command = "cd ui && npm install --include=dev && npm run build"|!node:|timetzdata,sqlite_fts5`},
+		"set":          {app.with("paas.toml", "build.command = 'cd ui && npm run build'"), "--from=node:22-slim|--from=build /src/ui/|/src/dist/|!does not run"},
+		"for the root": {app.with("paas.toml", "build.command = 'yarn build'", "package.json", "{}", "yarn.lock", ""), "yarn@1|!node:22"},
+		"Railway's":    {django.with("railway.toml", "build.buildCommand = 'npm ci && npm run css'"), "--from=node:|sh -c 'npm ci && npm run css'"},
 	}.run(t)
 }

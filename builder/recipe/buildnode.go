@@ -20,8 +20,12 @@ func (r *Recipe) planBuildNode(src source, method detect.Method) (err error) {
 	case method == detect.MethodNode || method == detect.MethodDeno || src.settings.Legacy:
 	case detect.CallsNode(command):
 		r.node = &assets{image: nodeReleases.release(0).bases("node", false)[0].Run}
+		words := strings.FieldsFunc(command, func(r rune) bool { return strings.ContainsRune(" =;&()'\"", r) })
+		for i, word := range words {
+			words[i] = path.Clean(word)
+		}
 		for _, name := range src.find(packageDepth, "package.json") { // the deepest that the command names
-			if dir := path.Dir(name); path.Base(name) == "package.json" && (dir == "." || strings.Contains(command, dir)) {
+			if dir := path.Dir(name); path.Base(name) == "package.json" && (dir == "." || slices.Contains(words, dir)) {
 				r.node, err = planAssets(src, dir)
 			}
 		}

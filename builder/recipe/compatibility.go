@@ -62,7 +62,7 @@ func (r releases) suit(chosen Release, packages []support, versions func(name st
 				continue
 			}
 			if rest[0] != allowed[0] {
-				limit = p.name + " " + version
+				limit = p.name + " " + strings.TrimSuffix(version, latestMinor)
 			}
 			allowed = rest
 		}
@@ -85,8 +85,8 @@ func (p support) works(version, release string) bool {
 	return true
 }
 
-// pythonPinRE matches an exact version in requirements.txt, pyproject.toml or a lock file other than Pipenv's.
-var pythonPinRE = cluster.Pattern(`([a-z][\w.-]*)(?:(?:\[[\w, -]*\])? *== *|"\nversion = ")(\d+(?:\.\d+){0,2})(\.\*| *;)?`)
+// pythonPinRE matches a version or a lower bound in requirements.txt, pyproject.toml or a lock file other than Pipenv's.
+var pythonPinRE = cluster.Pattern(`([a-z][\w.-]*)(?:(?:\[[\w, -]*\])? *(?:=|([>~]))= *|"\nversion = ")(\d+(?:\.\d+){0,2})(\.\*| *;)?`)
 
 // suitPython is suit for the text of a Python app's dependencies.
 func (s source) suitPython(chosen Release, packages string) Release {
@@ -98,14 +98,17 @@ func (s source) suitPython(chosen Release, packages string) Release {
 			packages = text
 		}
 	}
-	pins := map[string][]string{}
+	pins, least := map[string][]string{}, map[string]string{}
 	for _, m := range pythonPinRE().FindAllStringSubmatch(strings.ToLower(packages), -1) {
-		if m[3] == "" { // not a wildcard, and not only for some releases
-			pins[strings.ReplaceAll(m[1], "_", "-")] = []string{m[2]} // of several, a lock file has the newest last
+		if least[m[1]] = m[3]; m[2]+m[4] == "" { // exact, and not only for some releases
+			pins[strings.ReplaceAll(m[1], "_", "-")] = []string{m[3]} // of several, a lock file has the newest last
 		}
 	}
+	if inRange(least["setuptools"], "< 81") { // it provides pkg_resources
+		delete(pins, "gunicorn")
+	}
 	for _, oldest := range [][3]string{{"django", "5", "3.10"}, {"django", "6", "3.12"}, {"numpy", "2.1", "3.10"}, {"numpy", "2.3", "3.11"}} {
-		if pin := pins[oldest[0]]; pin != nil && inRange(pin[0], ">="+oldest[1]) {
+		if inRange(least[oldest[0]], ">="+oldest[1]) {
 			chosen.alternatives = slices.DeleteFunc(slices.Clone(chosen.alternatives), func(v string) bool { return inRange(v, "<"+oldest[2]) })
 		}
 	}
@@ -118,7 +121,9 @@ func (s source) suitNode(chosen Release, p packageJSON) Release {
 		return chosen
 	}
 	packages, lock := slices.Concat(nodeSupport, md4Support), s.lockText(toolOf(s, p).lock)
-	if strings.Contains(strings.Join(p.linesOf("npm run build"), " ")+s.text(".npmrc"), "openssl-legacy-provider") {
+	build := strings.Join(p.linesOf("npm run build"), " ")
+	packages = slices.DeleteFunc(packages, func(p support) bool { return p.name == "webpack" && !strings.Contains(build, p.name) })
+	if strings.Contains(build+s.text(".npmrc"), "openssl-legacy-provider") {
 		packages = slices.Clone(nodeSupport) // Node 16 rejects that option
 	}
 	return nodeReleases.suit(chosen, append(packages, jwaSupport), func(name string) []string {
@@ -129,14 +134,20 @@ func (s source) suitNode(chosen Release, p packageJSON) Release {
 	})
 }
 
+// latestMinor follows a major version to stand for its newest release.
+const latestMinor = ".999"
+
 var simpleRangeRE = cluster.Pattern(`^[~^]?\d+\.\d+\.\d+$`)
 
-// installed returns the version of a direct dependency. Without a lock file, it returns the oldest in a simple range.
+// installed returns the version of a direct dependency. Without a lock file, it assumes the newest in a simple range.
 func (p packageJSON) installed(lock, name string) []string {
 	for _, list := range []map[string]any{p.Dependencies, p.DevDependencies} {
 		switch wanted, _ := list[name].(string); {
 		case wanted != "" && lock != "":
 			return slices.DeleteFunc(lockedVersions(lock, name), func(v string) bool { return !inRange(v, wanted) })
+		case simpleRangeRE().MatchString(wanted) && wanted[0] == '^':
+			major, _, _ := strings.Cut(wanted[1:], ".")
+			return []string{major + latestMinor}
 		case simpleRangeRE().MatchString(wanted):
 			return []string{versionRE().FindString(wanted)}
 		}

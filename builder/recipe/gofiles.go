@@ -56,6 +56,15 @@ func (g *goApp) findData(src, context source, member string) {
 	}
 }
 
+// addOutputFolders adds the folders that a build command may create.
+func (g *goApp) addOutputFolders(src source) {
+	for _, dir := range []string{"build", "dist", "public", "static"} {
+		if !slices.Contains(g.folders, dir) && !detect.IsFile(src, dir) {
+			g.folders = append(g.folders, dir)
+		}
+	}
+}
+
 func (g *goApp) copyData(d *dockerfile) {
 	from := ""
 	if g.generated {

@@ -39,6 +39,7 @@ var (
 	goMainRE    = cluster.Pattern(`(?m)^package main\b`)
 	goIgnoreRE  = cluster.Pattern(`(?m)^//go:build ignore\b`)
 	sqliteTagRE = cluster.Pattern(`\b(sqlite_(foreign_keys|fts5|math_functions)|fts5)\b`)
+	makeTagsRE  = cluster.Pattern(`(?im)^[^#\n]*tags[^#\n]*`)
 	goMajorRE   = cluster.Pattern(`^v[0-9]+$`)
 	shellWordRE = cluster.Pattern(`^[A-Za-z0-9_][A-Za-z0-9_.@+-]*$`)
 )
@@ -70,16 +71,24 @@ func planGo(src source) (*Recipe, error) {
 	}
 	g.findData(src, context, member)
 	if !src.settings.Legacy {
-		g.generated = src.buildCommand() != ""
-		for _, tag := range slices.Compact(slices.Sorted(slices.Values(sqliteTagRE().FindAllString(src.text("Makefile")+src.text("makefile"), 20)))) {
-			g.tags += "," + tag
+		if g.generated = src.buildCommand() != ""; g.generated {
+			g.addOutputFolders(src)
 		}
+		g.findTags(src)
 	}
 	g.shell = !src.settings.Legacy && g.needsShell(src)
 	if g.shell {
 		g.notes = append(g.notes, "the image has a shell, because a command needs one")
 	}
 	return w.adopt(&Recipe{Bases: []Base{{Build: goImage}}, Notes: g.notes, write: g.write, test: g.writeTest}), nil
+}
+
+// findTags enables the features of SQLite that the app's Makefile does.
+func (g *goApp) findTags(src source) {
+	lines := strings.Join(makeTagsRE().FindAllString(src.text("Makefile")+src.text("makefile"), -1), "\n")
+	if tags := slices.Compact(slices.Sorted(slices.Values(sqliteTagRE().FindAllString(lines, -1)))); len(tags) > 0 {
+		g.tags, g.notes = ","+strings.Join(tags, ","), append(g.notes, "build tags from the Makefile: "+strings.Join(tags, ", "))
+	}
 }
 
 // readGoModules reads go.mod and go.work, and finds the modules of the tree that they use.
@@ -272,7 +281,7 @@ func (g *goApp) write(d *dockerfile) {
 		d.command = "cd ./" + d.member + " && " + d.command
 	}
 	if d.runBuildCommand(); g.generated {
-		d.run("find . -name node_modules -prune -exec rm -rf {} +")
+		d.run("find . -name node_modules -prune -exec rm -rf {} + && cd ./" + d.member + " && mkdir -p " + strings.Join(g.folders, " "))
 	}
 	d.install(g.build(), false, "/go/pkg/mod", "/root/.cache/go-build") // downloads modules that were evicted from the cache
 	if scratch {

@@ -202,7 +202,7 @@ func (n *nodeApp) startScript(p packageJSON, script string) []string {
 	return execLast(script)
 }
 
-var buildStepRE = cluster.Pattern(`^((npm run|(pnpm|yarn|bun)( run)?) build(:[\w-]+)?|(npx )?(tsc|(next|nest|vite|nuxt) build))( [\w ./@=-]*)?$`)
+var buildStepRE = cluster.Pattern(`^((npm run|(pnpm|yarn|bun)( run)?) build|(npx )?(tsc|(next|nest|vite|nuxt) build))( [\w ./@=-]*)?$`)
 
 // buildFirst moves the steps with which a start script builds the app into the build, because a replica lacks their tools and
 // their memory. It returns the rest of the script.

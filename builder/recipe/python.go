@@ -38,7 +38,7 @@ func planPython(src source) (*Recipe, error) {
 	p.libraries, p.tool.registries = librariesFor(packages+"\n"+locked), registriesRE().MatchString(packages)
 	var worker detect.Implied
 	if !src.settings.DefinesWeb() {
-		if p.web = pythonWeb(src, packages); p.web == nil && detect.IsFile(src, "bot.py") && !src.settings.Legacy && !src.settings.Service {
+		if p.web = pythonWeb(src, packages); p.web == nil && src.isBot() {
 			worker = detect.Implied{Type: "worker", Command: "python bot.py", Origin: "a bot needs no port"}
 		} else if p.web == nil {
 			return nil, detect.Failed("python", "no start command found").
@@ -62,7 +62,8 @@ func planPython(src source) (*Recipe, error) {
 		return nil, err
 	}
 	if chosen = src.suitPython(chosen, packages+"\n"+strings.ReplaceAll(p.tool.install, "~=", "==")); inRange(chosen.Version, "< 3.11") {
-		p.tool.install = strings.Replace(p.tool.install, "import tomllib", "from pip._vendor import tomli as tomllib", 1)
+		older := strings.NewReplacer("import tomllib", "from pip._vendor import tomli as tomllib")
+		p.tool.install, p.tool.develop = older.Replace(p.tool.install), older.Replace(p.tool.develop)
 	}
 	return w.adopt(&Recipe{Bases: pythonBases(chosen, p.tool.install != ""), Implied: worker,
 		Release: chosen, Notes: p.notes, Warnings: append(p.tool.unchecked.warnings(src), p.warnings...),

@@ -117,3 +117,9 @@ func collectsStatic(src source) bool {
 	}
 	return false
 }
+
+// isBot reports whether the app is a bot.py that serves no requests, and that no process starts yet.
+func (s source) isBot() bool {
+	return !s.settings.Legacy && !s.settings.Service && detect.IsFile(s, "bot.py") && !frameworkRE().MatchString(s.text("bot.py")) &&
+		len(s.settings.Manifest.Processes) == 0
+}

@@ -4,8 +4,8 @@ package languages
 
 import "testing"
 
-// goServer responds with the value of an expression, which may use the package that it imports.
-func goServer(imported, expression string) string {
+// goResponder responds with the value of an expression, which may use the package that it imports.
+func goResponder(imported, expression string) string {
 	return `package main
 import ("fmt"; "net/http"; "os"; "` + imported + `")
 func main() {
@@ -28,7 +28,7 @@ func TestDockerWorkspaceMembers(t *testing.T) {
 			}},
 		"go": {want: "from a sibling", files: map[string]string{"paas.toml": inAPI, "go.work": "go 1.26\nuse ./api\nuse ./lib\n",
 			"lib/go.mod": "module lib\ngo 1.26\n", "lib/lib.go": "package lib\nconst Text = \"from a sibling\"\n",
-			"api/go.mod": "module api\ngo 1.26\n", "api/main.go": goServer("lib", "lib.Text"),
+			"api/go.mod": "module api\ngo 1.26\n", "api/main.go": goResponder("lib", "lib.Text"),
 		}},
 		"uv": {image: "python:3.99", prepare: "uv lock --offline", want: "from a sibling", files: map[string]string{"paas.toml": inAPI,
 			"pyproject.toml":               "[tool.uv.workspace]\nmembers = ['api', 'lib']\n",
@@ -47,7 +47,7 @@ func TestDockerShapes(t *testing.T) {
 		"shell": {want: "from a script", files: map[string]string{"Aptfile": "busybox",
 			"start.sh": "echo from a script >index.html\nexec busybox httpd -f -p $PORT\n"}},
 		"Go with a front end": {want: "BUILT BY NODE", files: map[string]string{"go.mod": "module shop\ngo 1.26\n",
-			"main.go":         goServer("bytes", `func() []byte { b, _ := os.ReadFile("ui/page"); return bytes.ToUpper(b) }()`),
+			"main.go":         goResponder("bytes", `func() []byte { b, _ := os.ReadFile("ui/page"); return bytes.ToUpper(b) }()`),
 			"ui/package.json": `{"engines": {"node": "20"}, "scripts": {"build": "echo built by Node >page"}}`,
 			"paas.toml":       "build.command = 'cd ui && npm run build'",
 		}},
