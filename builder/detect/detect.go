@@ -162,6 +162,7 @@ func undetectedError(fsys fs.FS) error {
 // language.
 func missingFileHint(names []string) string {
 	for _, kind := range []struct{ ending, add string }{
+		{"package.json5", "convert package.json5 to package.json"},
 		{".py", "for a Python app, add requirements.txt (empty if there are no dependencies)"},
 		{".js", "for a Node app, add package.json: npm init -y"},
 		{".mjs", "for a Node app, add package.json: npm init -y"},

@@ -58,6 +58,7 @@ func Make(fsys fs.FS, s detect.Settings, app App) (*Plan, error) {
 		}
 		p.adviseOnData(fsys, app)
 		p.adviseOnHost(fsys, app)
+		p.adviseOnBuilderVariables(app)
 	}
 	return p, err
 }

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"io/fs"
+	"maps"
 	"slices"
 	"strings"
 
@@ -38,5 +39,15 @@ func (p *Plan) adviseOnVariables(fsys fs.FS, app App) {
 			p.warn("%s has variables that a link does not set; for a linked database named db: paas config set %s", name, strings.Join(pairs, " "))
 			return
 		}
+	}
+}
+
+var builderVariableRE = cluster.Pattern(`^((RAILPACK|NIXPACKS)_\w+|(NODE|PYTHON|RUBY|HUGO)_VERSION)$`)
+
+// adviseOnBuilderVariables names the variables that configure the builder of another platform.
+func (p *Plan) adviseOnBuilderVariables(app App) {
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(app.Variables)), func(key string) bool { return !builderVariableRE().MatchString(key) })
+	if len(names) > 0 && p.Recipe != nil && !p.Settings.Legacy {
+		p.warn("the build does not follow %s; put versions into .tool-versions, and commands and packages into paas.toml", strings.Join(names, ", "))
 	}
 }

@@ -1,6 +1,11 @@
 package plan
 
-import "testing"
+import (
+	"testing"
+
+	"paas/cluster"
+	"paas/scripts/fixture"
+)
 
 func TestOldPackagesGetAReleaseThatTheyWorkOn(t *testing.T) {
 	old := django.with("requirements.txt", "Django==4.0.3\ngunicorn==20.1.0\n")
@@ -27,4 +32,13 @@ func TestOldPackagesGetAReleaseThatTheyWorkOn(t *testing.T) {
 		"Rails":               {tree{"Gemfile": "", "config.ru": "", "Gemfile.lock": "    railties (7.0.8)\n"}, "Ruby 3.3 (the newest for railties"},
 		"engines.pnpm":        {tree{"package.json": `{"engines": {"pnpm": "9.x"}, "scripts": {"build": "a"}}`, "pnpm-lock.yaml": ""}, "pnpm@9\n"},
 	}.run(t)
+}
+
+func TestNoRequestForAVersionIsIgnoredSilently(t *testing.T) {
+	cases{
+		"the latest":       {tree{"Gemfile": "", "config.ru": "", "mise.toml": "tools.ruby = 'latest'"}, "Ruby 4.0 (mise.toml)|!has no"},
+		"another language": {nodeApp.with("mise.toml", "tools.python = '3.13'"), "the image has no python"},
+	}.run(t)
+	app := App{Name: "app", Detection: 2, Variables: map[string]bool{"NODE_VERSION": true, "API_VERSION": true}}
+	check(t, outcome(app.Tree(fixture.FS(nodeApp), "", cluster.BuildSettings{})), "does not follow NODE_VERSION;")
 }

@@ -102,6 +102,9 @@ func For(fsys fs.FS, s detect.Settings, app cluster.AppName, method detect.Metho
 		system.dir = r.member
 	}
 	r.system, r.Warnings = system, slices.Concat(r.Warnings, warnings, developmentServers(s))
+	if !s.Legacy && !r.Site {
+		r.Warnings = append(r.Warnings, src.otherLanguages(method)...)
+	}
 	r.command = src.buildCommand()
 	if err := r.planBuildNode(src, method); err != nil {
 		return nil, err

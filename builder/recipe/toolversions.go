@@ -1,8 +1,10 @@
 package recipe
 
 import (
+	"slices"
 	"strings"
 
+	"paas/builder/detect"
 	"paas/builder/tomlfile"
 )
 
@@ -18,19 +20,42 @@ func (s source) toolVersion(tool string) constraint {
 	if s.settings.Legacy {
 		return constraint{}
 	}
-	for _, name := range []string{"mise.toml", ".mise.toml", "mise/config.toml", ".mise/config.toml", ".config/mise.toml", ".config/mise/config.toml"} {
-		var file struct {
-			Tools map[string]any `toml:"tools"`
-		}
-		_ = tomlfile.Decode(s.text(name), &file) // the log then shows the default version
-		if version := miseVersion(file.Tools[tool]); version != "" {
+	for _, name := range miseFiles {
+		entry := s.miseTools(name)[tool]
+		if version := miseVersion(entry); version != "" {
 			return s.constraint(version, name, tool)
+		}
+		if entry == "latest" && tool == "ruby" { // the other defaults are the latest releases that are known to have images
+			return s.constraint(rubyReleases.newest().version, name, tool)
 		}
 	}
 	if p := s.settings.Platform; versionRE().MatchString(p.Versions[tool]) {
 		return constraint{text: versionRE().FindString(p.Versions[tool]), file: p.Files[len(p.Files)-1]}
 	}
 	return constraint{}
+}
+
+var miseFiles = []string{"mise.toml", ".mise.toml", "mise/config.toml", ".mise/config.toml", ".config/mise.toml", ".config/mise/config.toml"}
+
+func (s source) miseTools(name string) map[string]any {
+	var file struct {
+		Tools map[string]any `toml:"tools"`
+	}
+	_ = tomlfile.Decode(s.text(name), &file) // the log then shows the default version
+	return file.Tools
+}
+
+// otherLanguages warns of the languages that mise would install next to the app's own. Node is usually there for the build.
+func (s source) otherLanguages(method detect.Method) (warnings []string) {
+	for _, name := range miseFiles {
+		tools := s.miseTools(name)
+		others := slices.DeleteFunc([]string{"go", "java", "python", "ruby"}, func(l string) bool { return tools[l] == nil || l == string(method) })
+		if len(others) > 0 {
+			warnings = append(warnings, name+": the image has no "+strings.Join(others, " or ")+
+				"; if the app needs that, list Debian's packages under [build] in paas.toml")
+		}
+	}
+	return warnings
 }
 
 // miseVersion returns the number in an entry of [tools], or "" for an alias such as "latest".

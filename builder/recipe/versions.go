@@ -152,10 +152,14 @@ func (r releases) any(all []*semver.Constraints, ends []*semver.Version) bool {
 	return slices.ContainsFunc(r.lines, func(l line) bool { return l.fits(all, ends) })
 }
 
+func (r releases) newest() line {
+	return slices.MaxFunc(r.lines, func(a, b line) int { return a.first().Compare(b.first()) })
+}
+
 // newer returns a version that satisfies the ranges and is newer than all releases, in the releases' format. It returns
 // "" if there is none.
 func (r releases) newer(all []*semver.Constraints, ends []*semver.Version) string {
-	newest := slices.MaxFunc(r.lines, func(a, b line) int { return a.first().Compare(b.first()) })
+	newest := r.newest()
 	for _, v := range ends {
 		if v.GreaterThan(newest.first()) && fit(all, v) {
 			if strings.Contains(newest.version, ".") {

@@ -8,13 +8,16 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/builder/detect"
 	"paas/builder/plan"
 	"paas/builder/recipe"
 	"paas/builder/schema"
@@ -132,10 +135,26 @@ func explain(ctx context.Context, in *command.Invocation, tree fs.FS) (*plan.Pla
 	if p.Recipe != nil && p.Recipe.Release.Ended(time.Now()) != "" {
 		lines = append(lines, p.Recipe.Release.Ended(time.Now()))
 	}
+	if problem, ok := errors.AsType[*cluster.Error](checkDockerfile(tree, p)); ok {
+		lines = append(lines, strings.TrimSuffix("a push would fail: "+problem.Message+"; "+problem.Hint, "; "))
+	}
 	for _, line := range lines {
 		in.Out.Notef("%s\n", line)
 	}
 	return p, err
+}
+
+// checkDockerfile applies the rules of a server with default settings to the app's own Dockerfile, if it has one.
+func checkDockerfile(tree fs.FS, p *plan.Plan) error {
+	if p.Found.Method != detect.MethodDockerfile {
+		return nil
+	}
+	text, err := detect.ReadDockerfile(tree, path.Join(p.Settings.Place.Folder, p.Found.Dockerfile))
+	if b := p.Settings.Manifest.Build; err == nil {
+		_, err = detect.DockerfileRules{File: p.Found.Dockerfile, Args: b.Args, Target: b.Target, Modern: true,
+			Ours: func(string) bool { return false }}.Check(text)
+	}
+	return err
 }
 
 // saveDockerfile writes a new file. It never overwrites.
