@@ -71,6 +71,8 @@ type AppInfo struct {
 	ServerStatus AppStatus `json:"status,omitempty"`
 	// ErrorShare is the share of recent requests that failed, from 0 to 1. It is 0 while only a few fail.
 	ErrorShare float64 `json:"error_share,omitempty"`
+	// Detection is the version of the detection for the app's next build, unless its paas.toml names one. 0 is the first.
+	Detection int `json:"detection,omitempty"`
 }
 
 // Private reports whether nothing serves URL, because the app is a service of a project that has no web process, or a

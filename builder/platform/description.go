@@ -2,6 +2,7 @@ package platform
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -131,10 +132,24 @@ func decode(name, text string, into *map[string]any) error {
 	case strings.HasSuffix(name, ".toml"):
 		return tomlfile.Decode(text, into)
 	case strings.HasSuffix(name, ".json"):
-		text = lastCommaRE().ReplaceAllString(commentRE().ReplaceAllString(text, "$1"), "$1$2")
-		return json.Unmarshal([]byte(text), into)
+		return decodeJSON(text, into)
 	}
 	return yamlfile.Decode(text, into)
+}
+
+func decodeJSON(text string, into *map[string]any) error {
+	text = commentRE().ReplaceAllStringFunc(text, func(part string) string {
+		if part[0] == '"' {
+			return part
+		}
+		return strings.Repeat("\n", strings.Count(part, "\n"))
+	})
+	text = lastCommaRE().ReplaceAllString(text, "$1$2")
+	err := json.Unmarshal([]byte(text), into)
+	if e, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return fmt.Errorf("line %d: %w", 1+strings.Count(text[:e.Offset], "\n"), err)
+	}
+	return err
 }
 
 // Warn adds a warning.

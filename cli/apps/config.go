@@ -16,6 +16,7 @@ import (
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/services/dbenv"
 )
 
 // ConfigVerb returns the command "paas config".
@@ -152,6 +153,9 @@ func unsetConfig(ctx context.Context, in *command.Invocation) error {
 }
 
 func changeConfig(ctx context.Context, in *command.Invocation, change api.ChangeConfig) error {
+	for _, warning := range dbenv.Warnings(change.Set) {
+		in.Out.Warnf("%s", warning)
+	}
 	if in.Project != "" {
 		return changeSharedConfig(ctx, in, change)
 	}

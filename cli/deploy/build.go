@@ -20,7 +20,6 @@ import (
 	"paas/builder/detect"
 	"paas/builder/plan"
 	"paas/builder/recipe"
-	"paas/builder/schema"
 	"paas/builder/source"
 	"paas/cli/command"
 	"paas/cluster"
@@ -110,14 +109,11 @@ func planFor(ctx context.Context, in *command.Invocation, tree fs.FS) (*plan.Pla
 	if err != nil {
 		return nil, err
 	}
-	app := plan.App{Name: name, Detection: schema.LatestDetection, Released: info.Release != nil, Linked: len(info.Links) > 0,
+	app := plan.App{Name: name, Detection: info.Detection, Released: info.Release != nil, Linked: len(info.Links) > 0,
 		Mounts: slices.ContainsFunc(volumes, func(v api.VolumeInfo) bool { return v.Attached() })}
 	app.Variables = map[string]bool{}
 	for key := range info.Config {
 		app.Variables[key] = true
-	}
-	if app.Released {
-		app.Detection = cmp.Or(info.Release.Origin, &cluster.Origin{}).Detection
 	}
 	return app.Tree(tree, info.Folder, info.OwnBuildSettings())
 }

@@ -15,6 +15,7 @@ import (
 	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/server/githost"
+	"paas/server/releaseplan"
 	"paas/services"
 	"paas/store/command"
 )
@@ -172,7 +173,7 @@ func (s *appService) info(st *cluster.State, app *cluster.App, errorShare float6
 	if x := st.BrokenBy(app, time.Now()); x != nil {
 		in.BrokenBy = x.Release
 	}
-	in.ErrorShare = errorShare
+	in.ErrorShare, in.Detection = errorShare, releaseplan.Detection(st, app)
 	in.ServerStatus = in.Status()
 	return in
 }

@@ -33,6 +33,16 @@ func Parse(setting string) (groups []Group) {
 	return groups
 }
 
+// Warnings returns a warning if variables have a value of Setting with a word that Parse ignores, other than "off".
+func Warnings(variables map[string]cluster.Redacted) []string {
+	for word := range strings.SplitSeq(strings.ToLower(variables[Setting].Reveal()), ",") {
+		if word = strings.TrimSpace(word); word != "" && word != "off" && Group(word).Pattern() == "" {
+			return []string{Setting + " has an unknown group, which is ignored; use pg, mysql, laravel or off"}
+		}
+	}
+	return nil
+}
+
 // Pattern describes the group's variables for users, as in "PG*". It is "" for an unknown group.
 func (g Group) Pattern() string {
 	return map[Group]string{Postgres: "PG*", MySQL: "MYSQL*", Laravel: "DB_*"}[g]
