@@ -82,6 +82,8 @@ var deployCodes = []codeHelp{
 	{"dockerfile detect compose python go static image Aptfile svelte.config.js",
 		"paas could not detect how to build the app, or the build file refers to something that does not exist.",
 		"Check the build log with `paas builds log -a APP`. To choose a build method, set method under [build] in paas.toml."},
+	{"platform", "A config file of another platform, such as railway.json or fly.toml, is not valid.",
+		"Correct or remove the file. To check it before a push: `paas build --explain`"},
 	{"push_option tag_for_branch", "The push has an unknown push option, or pushes a tag to the deploy branch.",
 		"Push a branch: `git push paas main`"},
 	{"large_file objects operation size source.large",

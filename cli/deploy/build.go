@@ -35,7 +35,7 @@ func BuildVerb() *command.Verb {
 		Flags: append([]cli.Flag{
 			&cli.BoolFlag{Name: "explain", Usage: "print the Dockerfile and how it was chosen"},
 			&cli.BoolFlag{Name: "write", Usage: "save the Dockerfile in the directory"},
-			&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "plan for the existing app `NAME`"},
+			&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME`: existing app to plan for"},
 		}, command.ServerFlags()...),
 		Examples: []string{"paas build --explain", "paas build --write ./api"}, Run: explainBuild}
 }
@@ -44,6 +44,9 @@ func explainBuild(ctx context.Context, in *command.Invocation) error {
 	if in.Bool("explain") == in.Bool("write") {
 		return cluster.Invalid("arguments", "paas build needs either --explain or --write").
 			WithHint("show the Dockerfile: paas build --explain\nbuild and deploy: paas deploy\nlist builds: paas builds")
+	}
+	if in.IsSet("context") && in.String("app") == "" {
+		return cluster.Invalid("arguments", "--context has no effect without --app").WithHint("name the app: paas build --explain -a NAME")
 	}
 	dir := cmp.Or(in.Arg(0), ".")
 	if err := checkDir(dir, dir); err != nil {
