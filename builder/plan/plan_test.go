@@ -176,6 +176,7 @@ func TestAdviceNamesTheOneChange(t *testing.T) {
 		"a variable of Render":           {django.with("shop/settings.py", "os.environ.get('RENDER_EXTERNAL_HOSTNAME')"), "set RENDER_EXTERNAL_HOSTNAME=…"},
 		"functions":                      {tree{"package.json": "{}", "index.js": "", "api/a.js": "", "vercel.json": "{}"}, "functions in api do not run"},
 		"TanStack without a server":      {tree{"package.json": `{"dependencies": {"@tanstack/react-start": "latest"}}`}, "web runs: srvx|install -g srvx"},
+		"a broken file of a site":        {tree{"index.html": "", "vercel.json": "{x", "netlify.toml": "["}, "vercel.json is ignored|!refused"},
 		"a broken file":                  {nodeApp.with("railway.json", "/*\n*/\n{x}"), "refused: invalid railway.json line 3"},
 		"a broken file that is not read": {nodeApp.with("railway.json", "{", "paas.toml", "build.detection = 1"), "!refused"},
 		"Drizzle in a workspace": {tree{"package.json": `{"workspaces": ["api"]}`, "api/package.json": nodeApp["package.json"],

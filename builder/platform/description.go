@@ -86,7 +86,7 @@ func Files() (names []string) {
 }
 
 // Read translates the files of the first platform that has any. It fails if one of those is not valid, because the app would
-// otherwise go live without its commands.
+// otherwise go live without its commands. The files of Netlify and Vercel start no process, so they only cause a warning.
 func Read(open func(name string) (text []byte, exists bool, err error)) (Description, error) {
 	d := Description{Args: map[string]string{}, Versions: map[string]string{}, Commands: map[cluster.ProcessType]string{},
 		Env: map[string]string{}}
@@ -103,6 +103,10 @@ func Read(open func(name string) (text []byte, exists bool, err error)) (Descrip
 		var content map[string]any
 		if err == nil {
 			err = decode(f.name, string(text), &content)
+		}
+		if err != nil && (f.platform == "Netlify" || f.platform == "Vercel") {
+			d.Warn("%s is ignored, because it cannot be read: %.200s", f.name, plain.Line(err.Error()))
+			continue
 		}
 		if err != nil {
 			return Description{}, cluster.Errorf(cluster.KindBuildFailed, "platform", "invalid %s", f.name).
