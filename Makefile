@@ -4,22 +4,8 @@
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 export CGO_ENABLED = 0
 CPUS := $(shell nproc 2>/dev/null || sysctl -n hw.ncpu)
-# The linker would discard the debug information, which takes a sixth of a compile. With few CPUs, other packages keep
-# them busy, and a concurrent compiler only adds overhead.
-GCFLAGS = -dwarf=false$(if $(filter 1 2 3 4,$(CPUS)), -c=1)
-# These compile faster without inlining: code that delegates or runs once for a user's command, and libraries that paas
-# calls rarely, never, or only in tests. List nothing that proxies, schedules or stores. "make release" inlines everywhere.
-NOT_INLINED = paas/api paas/cli/... paas/project/... $(addprefix paas/builder/,detect recipe schema inspect) \
-  $(addprefix paas/server/,projects environments sources githost githubapp gitops catalogs sharing) \
-  $(addprefix github.com/,$(addsuffix /...,chromedp go-git redis aws google/go-tpm google/s2a-go google/go-cmp \
-    google/jsonschema-go stretchr felixge gogo moby/buildkit docker/docker minio/minio-go tinylib modelcontextprotocol \
-    compose-spec santhosh-tekuri go-webauthn go-jose wneessen urfave prometheus/procfs)) \
-  github.com/Azure... cloud.google.com/... google.golang.org/... k8s.io/... go.opentelemetry.io/... go.yaml.in/... \
-  go.uber.org/zap/... golang.org/x/oauth2/... golang.org/x/mod/...
-# Tests and checks are compiled as the binary is, so that they take its packages from the build cache.
-# "make check" vets all of them.
-export GOFLAGS := $(strip $(shell go env GOFLAGS 2>/dev/null) -trimpath -vet=off "-gcflags=all=$(GCFLAGS)" \
-  $(foreach packages,$(NOT_INLINED),"-gcflags=$(packages)=$(GCFLAGS) -l"))
+# Tests share the binary's packages in the build cache. The linker would discard the debug information, and "make check" vets.
+export GOFLAGS := $(strip $(shell go env GOFLAGS 2>/dev/null) -trimpath -vet=off -gcflags=all=-dwarf=false)
 # Go's tools trade memory for CPU time, up to a limit for each process.
 FEWER_GCS = env GOGC=400 GOMEMLIMIT=1GiB
 # Tests wait much of the time, so one more than there are processors runs at once.
