@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"paas/builder/detect"
+	"paas/builder/platform"
 	"paas/cluster"
 	"paas/cluster/format"
 )
@@ -19,6 +20,10 @@ func (p *Plan) adviseOnData(fsys fs.FS, app App) {
 	commands := p.creationCommands(app)
 	if len(commands) > 0 && !app.Released {
 		p.warn("the source declares databases or volumes; to create them: %s", strings.Join(commands, " && "))
+	}
+	if file := p.Settings.AppJSON; file != nil && app.Released && !app.Linked &&
+		slices.ContainsFunc(file.Addons, new(platform.Description).AddDatabase) {
+		p.warn("app.json: addons are not created, and the app has no linked database; see: paas help databases")
 	}
 	p.adviseOnVariables(fsys, app)
 	unset := slices.DeleteFunc(slices.Clone(p.Settings.Platform.Unset), func(key string) bool { return app.Variables[key] })

@@ -193,3 +193,7 @@ func TestAdviceNamesTheOneChange(t *testing.T) {
 		"a Dockerfile elsewhere":       {goApp.with("docker/Dockerfile", ""), `dockerfile = "docker/Dockerfile"`},
 	}.run(t)
 }
+
+func TestAnAppWithAReleaseIsToldOfItsAddons(t *testing.T) {
+	check(t, outcome(released(t, nodeApp.with("app.json", `{"addons": ["heroku-postgresql"]}`)), nil), "addons are not created")
+}
