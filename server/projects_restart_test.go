@@ -106,3 +106,16 @@ services:
 		}
 	})
 }
+
+func TestApplyWaitsForTheReplicasOfAScaledService(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		const file = `services: {web: {image: "web:1", command: boot web, ports: ["3000"], scale: 0}}`
+		h := newHost(t)
+		h.apply(file)
+		time.AfterFunc(5*time.Second, func() { h.agent.release("web") })
+		h.apply(strings.Replace(file, "scale: 0", "scale: 1", 1))
+		if all := slices.Collect(h.server.Store.State().ReplicasOf("shop-web")); len(all) != 1 || !all[0].Routed() {
+			t.Errorf("the apply ended with the replicas %+v", all)
+		}
+	})
+}

@@ -1,9 +1,11 @@
 package projects
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -78,7 +80,28 @@ func (m *Manager) applyService(ctx context.Context, r *control.Report, name clus
 		return res, err
 	}
 	p.by = p.By(ctx) // the run took time
-	return res, p.finishSetup(s)
+	if err = p.finishSetup(s); err == nil && res.Deployment == "" && !s.isJob() {
+		p.awaitReplicas(ctx, name)
+	}
+	return res, err
+}
+
+// scaleTime limits the wait for new replicas, which also waits for older ones that may never recover.
+const scaleTime = 2 * time.Minute
+
+// awaitReplicas waits for the replicas of a service that was scaled without a release. A failure is only a warning,
+// because the new count stays in effect.
+func (p *pass) awaitReplicas(ctx context.Context, name cluster.AppName) {
+	ctx, cancel := context.WithTimeoutCause(ctx, scaleTime, fmt.Errorf("some replicas of %s are not healthy yet", name))
+	defer cancel()
+	err := p.config.Deployer.Settle(ctx, name, nil, func(news api.Progress) {
+		if news.Kind != api.ProgressDone && news.Kind != api.ProgressFailed {
+			p.report.Send(news)
+		}
+	})
+	if err != nil {
+		p.report.Warn(fmt.Sprintf("%v; see: paas ps -a %s", cmp.Or(context.Cause(ctx), err), name))
+	}
 }
 
 // release makes the service's release if one is due, and waits for its rollout.

@@ -100,6 +100,9 @@ func (p *pass) arrange(s *service) (err error) {
 	c := command.ArrangeService{By: p.by, App: s.plan.App, Quantities: p.quantities(s)}
 	maps.DeleteFunc(c.Quantities, func(t cluster.ProcessType, n int) bool { return n > 1 && len(p.st.AttachedTo(c.App, t)) > 0 })
 	s.recordQuantities(p.app(s), p.current(s), c.Quantities)
+	for t, n := range c.Quantities { // ApplyService waits for new replicas, after the services that they depend on
+		s.plan.Pending = s.plan.Pending || p.current(s) != nil && n > p.app(s).Scaled(t)
+	}
 	if !p.followsRelease(s) {
 		var changes []api.PlanChange
 		if c.Mounts, changes, err = p.wantedMounts(s); err != nil {
