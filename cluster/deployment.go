@@ -16,6 +16,8 @@ type Deployment struct {
 	ProgressAt time.Time       `json:"progress_at"` // last step forward; the deadline counts from here
 	FinishedAt time.Time       `json:"finished_at,omitzero"`
 	Failure    *Failure        `json:"failure,omitempty"`
+	// Problem is set if a first deployment has succeeded but failed its first request, as in "web.1 crashed on GET /".
+	Problem string `json:"problem,omitempty"`
 	// Returns is set if From was healthy when the deployment began. It is restored if Release does not stay up; see
 	// State.OnTrial.
 	Returns bool `json:"returns,omitempty"`
@@ -41,6 +43,17 @@ type Deployment struct {
 	Runs []RunRef `json:"-" cbor:"runs,omitempty"`
 	// Index is the Raft index of the last change.
 	Index uint64 `json:"index"`
+}
+
+// FirstRequestTime is how long after the end of a first deployment its Problem is normally known.
+const FirstRequestTime = 8 * time.Second
+
+// ResultText describes the successful deployment of a release with the given Deployment.Problem, which may be "".
+func (v ReleaseVersion) ResultText(problem string) string {
+	if problem != "" {
+		return v.String() + " is deployed, but " + problem
+	}
+	return v.String() + " is live"
 }
 
 // LevelDataOwners is the feature level from which an app stays with its data: rollbacks keep the variables of links and

@@ -49,6 +49,9 @@ func TestFirstRequestWarnsOfABrokenApp(t *testing.T) {
 					t.Errorf("%q in:\n%s", text, n)
 				}
 			}
+			if x, err := h.server.Store.State().Deployment(res.Deployment); err != nil || x.Problem != res.Problem {
+				t.Errorf("the stored deployment is %+v, %v; want the problem %q", x, err, res.Problem)
+			}
 			if took := time.Since(began); took > 4*time.Second || how == "200" && took > time.Second {
 				t.Errorf("the deployment took %s", took)
 			}

@@ -21,7 +21,7 @@ type repeatState struct {
 
 // due returns the pending notifications, and an empty one for each Alertmanager whose alerts must be repeated.
 func (n *notifier) due(st *cluster.State, now time.Time) []scheduler.Notification {
-	all := withDeployTargets(st, scheduler.PendingNotifications(st, now))
+	all := withDeployTargets(st, scheduler.PendingNotifications(st, now), now)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for t := range st.AlertTargets() {

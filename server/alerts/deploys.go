@@ -52,7 +52,7 @@ func deployFailed(st *cluster.State, app cluster.AppName) bool {
 }
 
 // pendingDeploys returns the oldest successful deployments that t has yet to receive.
-func pendingDeploys(st *cluster.State, t *cluster.AlertTarget) (all []notify.Deploy) {
+func pendingDeploys(st *cluster.State, t *cluster.AlertTarget, now time.Time) (all []notify.Deploy) {
 	if !t.Deploys {
 		return nil
 	}
@@ -67,21 +67,35 @@ func pendingDeploys(st *cluster.State, t *cluster.AlertTarget) (all []notify.Dep
 		if err != nil || st.Temporary(app) || app.Service != nil || e.At.Before(app.CreatedAt) {
 			continue
 		}
+		problem, known := problemOf(st, app.Name, e.Target, now)
+		if !known { // a target receives all deployments of an index together
+			return slices.DeleteFunc(all, func(d notify.Deploy) bool { return d.Index == e.Index })
+		}
 		for r := range st.Releases(app.Name) {
 			if r.Version.String() == e.Target {
 				all = append(all, notify.Deploy{Index: e.Index, App: app.Name, Release: r.Version,
-					Description: r.Description, Commit: r.Commit, By: r.CreatedBy, At: e.At})
+					Description: r.Description, Commit: r.Commit, By: r.CreatedBy, At: e.At, Problem: problem})
 			}
 		}
 	}
 	return all
 }
 
+// problemOf returns the Problem of a release's deployment. It is not known while the first request may be in progress.
+func problemOf(st *cluster.State, app cluster.AppName, release string, now time.Time) (problem string, known bool) {
+	for d := range st.Deployments(app) {
+		if d.From == 0 && d.Release.String() == release {
+			return d.Problem, d.Problem != "" || now.Sub(d.FinishedAt).Abs() >= cluster.FirstRequestTime
+		}
+	}
+	return "", true
+}
+
 // withDeployTargets adds an empty notification for each further target that has pending deployments.
-func withDeployTargets(st *cluster.State, all []scheduler.Notification) []scheduler.Notification {
+func withDeployTargets(st *cluster.State, all []scheduler.Notification, now time.Time) []scheduler.Notification {
 	for t := range st.AlertTargets() {
 		listed := slices.ContainsFunc(all, func(n scheduler.Notification) bool { return n.Target.Name == t.Name })
-		if !listed && len(pendingDeploys(st, t)) > 0 {
+		if !listed && len(pendingDeploys(st, t, now)) > 0 {
 			all = append(all, scheduler.Notification{Target: t})
 		}
 	}

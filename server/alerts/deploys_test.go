@@ -104,3 +104,24 @@ func TestSuccessfulDeployIsSentOnceToChannelsThatAskForIt(t *testing.T) {
 		api.SetAlertTarget{Kind: cluster.TargetAlertmanager, URL: cluster.Redacted(webhook.URL), Deploys: true})
 	controltest.WantError(t, err, cluster.KindInvalid, "target")
 }
+
+func TestFirstDeployIsSentWithTheResultOfItsFirstRequest(t *testing.T) {
+	p, target := controltest.New(t), &cluster.AlertTarget{Deploys: true}
+	controltest.CreateApp(t, p, "blog")
+	out := controltest.Propose(t, p, command.CreateRelease{By: control.Platform(), App: "blog", Description: "Deploy",
+		Processes: map[cluster.ProcessType]cluster.Process{"web": {}},
+		Image:     cluster.Image{Repository: "blog", Digest: "sha256:" + strings.Repeat("0", 64)}})
+	end := control.Platform()
+	controltest.Propose(t, p, command.ApplyPlan{By: end,
+		Plan: cluster.Plan{Deployments: []cluster.DeploymentUpdate{{ID: out.Deployment, State: cluster.DeploymentSucceeded}}}})
+	if got := pendingDeploys(p.Store.State(), target, end.At); len(got) != 0 {
+		t.Errorf("during the request: %+v", got)
+	}
+	if got := pendingDeploys(p.Store.State(), target, end.At.Add(time.Minute)); len(got) != 1 || got[0].Problem != "" {
+		t.Errorf("without a problem: %+v", got)
+	}
+	controltest.Propose(t, p, command.RecordProblem{By: control.Platform(), Deployment: out.Deployment, Problem: "web.1 crashed"})
+	if got := pendingDeploys(p.Store.State(), target, end.At); len(got) != 1 || got[0].Problem != "web.1 crashed" {
+		t.Errorf("with a problem: %+v", got)
+	}
+}

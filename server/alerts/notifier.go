@@ -153,7 +153,7 @@ func (n *notifier) sendPending(ctx context.Context, news scheduler.Notification)
 		return l, err
 	}
 	if len(l.Begun)+len(l.Ended) == 0 { // alerts come first, in messages of their own
-		if l.Deploys = pendingDeploys(st, news.Target); len(l.Deploys) == 0 {
+		if l.Deploys = pendingDeploys(st, news.Target, time.Now()); len(l.Deploys) == 0 {
 			return l, nil
 		}
 	}

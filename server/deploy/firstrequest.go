@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"paas/server/control"
 	"paas/server/diagnosis"
 	"paas/server/fleet"
+	"paas/store/command"
 	"paas/wait"
 )
 
@@ -43,13 +45,20 @@ type firstResponse struct {
 // clients that follow the deployment share that request, also those that come from an earlier leader.
 func (d *Deployer) checkFirstRequest(ctx context.Context, r *control.Report, res *api.DeployResult) {
 	st, id := d.Store.State(), res.Deployment
+	if x, err := st.Deployment(id); err == nil {
+		res.Problem = x.Problem
+	}
 	rel, replica := uncheckedReplica(st, id, time.Now())
 	if replica == nil {
 		return
 	}
 	d.mu.Lock()
 	if d.firstRequests[id] == nil {
-		d.firstRequests[id] = sync.OnceValue(func() firstResponse { return d.sendFirstRequest(context.WithoutCancel(ctx), st, rel, replica) })
+		d.firstRequests[id] = sync.OnceValue(func() firstResponse {
+			response := d.sendFirstRequest(context.WithoutCancel(ctx), st, rel, replica)
+			d.recordProblem(ctx, id, response.problem)
+			return response
+		})
 		time.AfterFunc(firstRequestWindow, func() {
 			d.mu.Lock()
 			defer d.mu.Unlock()
@@ -59,9 +68,22 @@ func (d *Deployer) checkFirstRequest(ctx context.Context, r *control.Report, res
 	request := d.firstRequests[id]
 	d.mu.Unlock()
 	response := request()
-	res.Problem = response.problem
+	res.Problem = cmp.Or(res.Problem, response.problem)
 	for _, line := range response.details {
 		r.Warn(line) // a terminal hides plain lines when their step succeeds
+	}
+}
+
+// recordProblem stores a problem for the dashboard, the events and the notifications.
+func (d *Deployer) recordProblem(ctx context.Context, id cluster.DeploymentID, problem string) {
+	c := command.RecordProblem{By: control.Platform(), Deployment: id, Problem: problem}
+	if problem == "" || command.CheckLevel(d.Store.State(), c) != nil {
+		return
+	}
+	ctx, cancel := control.CleanupContext(ctx)
+	defer cancel()
+	if _, err := d.Store.Propose(ctx, c); err != nil {
+		d.Log.Warn("failed first request not recorded", "deployment", id, "err", err)
 	}
 }
 
@@ -93,7 +115,7 @@ func (d *Deployer) sendFirstRequest(ctx context.Context, st *cluster.State, rel 
 // resultText is the last word on a deployment that has succeeded.
 func (d *Deployer) resultText(app cluster.AppName, res *api.DeployResult) string {
 	if res.Problem != "" {
-		return fmt.Sprintf("%s is deployed, but %s", res.Release, res.Problem)
+		return res.Release.ResultText(res.Problem)
 	}
 	return d.LiveText(app, res.Release)
 }

@@ -30,9 +30,10 @@ type Deploy struct {
 	Commit      string                 `json:"commit,omitempty"`
 	By          string                 `json:"by"`
 	At          time.Time              `json:"at"`
+	Problem     string                 `json:"problem,omitempty"` // see cluster.Deployment
 }
 
-func (d Deploy) title() string { return fmt.Sprintf("%s %s is live", d.App, d.Release) }
+func (d Deploy) title() string { return fmt.Sprintf("%s %s", d.App, d.Release.ResultText(d.Problem)) }
 
 // webhookBody is the JSON body of a webhook request.
 type webhookBody struct {

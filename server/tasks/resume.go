@@ -173,7 +173,7 @@ func (s *step) deployments(st *cluster.State) (all []api.DeployResult) {
 		}
 		for d := range st.Deployments(app.Name) {
 			if d.Release.String() == e.Target && d.CreatedAt.Equal(e.At) {
-				all[i].Release, all[i].Deployment = d.Release, d.ID
+				all[i].Release, all[i].Deployment, all[i].Problem = d.Release, d.ID, d.Problem
 			}
 		}
 	}

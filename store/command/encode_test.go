@@ -48,6 +48,7 @@ func everyCommand() []Command {
 		SetLogins{By: by(1), App: "db", Logins: []cluster.Login{{User: "app", Password: sealed("p")}}}, SetStandby{By: by(1), App: "db", Node: "n", Sync: true},
 		MovePair{By: by(1), App: "db", Version: 1, Phase: cluster.PairAlone}, BeginUpgrade{By: by(1), App: "db", New: "next"}, MoveUpgrade{By: by(1), App: "db", Switch: true},
 		ForgetBucket{By: by(1), URL: "u"},
+		RecordProblem{By: by(1), Deployment: "d-1", Problem: "web.1 crashed on GET /"},
 		SetBackupKey{By: by(1), Key: sealed("k")}, SetBucket{By: by(1), Bucket: &cluster.Bucket{URL: "u"}, Secret: sealed("s")}, KeepArchive{By: by(1), ID: "i", Scheduled: true},
 		PruneReleases{By: by(1), Keep: 2}, AdoptPort{By: by(1), Deployment: "d-1", Port: 3000},
 		StartTask{By: by(1), ID: "t", Data: sealed("d")}, AdvanceTask{By: by(1), ID: "t", Step: 1}, CancelTask{By: by(1), ID: "t"},

@@ -162,6 +162,7 @@ const (
 	typeResumeBuild
 	typeCloseBuild
 	typeForgetBucket
+	typeRecordProblem
 	typeRecordRestorePoint
 	typeAdvanceMove
 	typesEnd // keep last
@@ -349,7 +350,8 @@ var registry = [typesEnd]struct {
 	typeResumeBuild: {ResumeBuild{}, 5, platformOnly},
 	typeCloseBuild:  {CloseBuild{}, 5, platformOnly},
 
-	typeForgetBucket: {ForgetBucket{}, 6, platformOnly},
+	typeForgetBucket:  {ForgetBucket{}, 6, platformOnly},
+	typeRecordProblem: {RecordProblem{}, 6, platformOnly},
 }
 
 // commandTypes is the inverse of registry.

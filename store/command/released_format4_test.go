@@ -17,6 +17,7 @@ var (
 // addedSinceFormat4 tells for each newer field why a server below level 6 never meets it.
 var addedSinceFormat4 = map[string]string{
 	"cluster.Rehearsal.only_copies":      "it is set only for a backup with packs",
+	"cluster.Deployment.problem":         "its command needs level 6",
 	"cluster.Origin.detection":           "it is set from level 6 on",
 	"cluster.Archive.damaged_packs":      "packs exist from level 6 on",
 	"command.NoteRehearsal.DamagedPacks": "packs exist from level 6 on",

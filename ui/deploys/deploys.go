@@ -245,6 +245,8 @@ func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Tim
 			p.Heading = "Image built"
 		} else if a.Current != d.Rollout.Release {
 			p.Heading = name + " was deployed and later replaced"
+		} else if d.Rollout.Problem != "" {
+			p.Heading, p.Line = a.Current.ResultText(d.Rollout.Problem), "The app's logs show the error."
 		}
 	case health.Broken:
 		p.Heading, p.Line = "The build failed", before

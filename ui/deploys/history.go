@@ -78,7 +78,7 @@ func showHistory(ctx context.Context, v *web.Visit) (*web.View, error) {
 		p.Heading = "Latest deployment: " + r.Word
 		p.Line = fmt.Sprintf("%s, by %s, %s ago.", r.Text, r.By, humanize.Ago(r.At, v.Now))
 		if r.Word == "live" {
-			p.Heading = r.Release + " is live"
+			p.Heading = a.Current.ResultText(problemOf(all, a.Current))
 		} else if a.Current != 0 {
 			p.Line += fmt.Sprintf(" %s is live.", a.Current)
 		}
@@ -86,4 +86,14 @@ func showHistory(ctx context.Context, v *web.Visit) (*web.View, error) {
 	page := v.AppView(a, "deploys", "Deployments", "/deploys").With("paas deployments -a "+string(a.Name), p)
 	page.Request = "/v1/apps/" + string(a.Name) + "/deployments"
 	return page, nil
+}
+
+// problemOf returns the Problem of a release's deployment, or "".
+func problemOf(all []deploy, release cluster.ReleaseVersion) string {
+	for _, d := range all {
+		if d.Rollout != nil && d.Rollout.Release == release {
+			return d.Rollout.Problem
+		}
+	}
+	return ""
 }

@@ -110,6 +110,8 @@ func successOf(t *api.TaskInfo, a *api.AppInfo, back string) *web.Outcome {
 				o.Heading = a.Canary.String()
 			} else if a.Current != release {
 				o.Heading = release.String() + " was deployed and later replaced"
+			} else if problem := t.Deployments[0].Problem; problem != "" {
+				o.Heading = release.ResultText(problem)
 			}
 		}
 		if a.Release != nil && a.Release.Processes[cluster.ProcessWeb].Port != 0 {
