@@ -37,6 +37,8 @@ type Rollback struct {
 	MoveData bool `json:"move_data,omitempty" doc:"Confirm that the app moves to another database or volume"`
 
 	KeepConfig bool `json:"keep_config,omitempty" doc:"Keep the current environment variables"`
+	// SkipReleaseCommand is for migration tools that refuse a database with newer migrations. It excludes Again.
+	SkipReleaseCommand bool `json:"skip_release_command,omitempty" doc:"Do not run the release command"`
 
 	// The other fields require Again. Port and MemoryBytes change the process type that failed, or web if Port is set and
 	// that type has none.

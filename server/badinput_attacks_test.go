@@ -70,7 +70,7 @@ var wrong = []string{"null", "true", "0", "-1", "1.5", "1e309", "-92233720368547
 const (
 	sampleBuild    = `"start_command":"ok","build_command":"make","dockerfile":"ops/Dockerfile"`
 	sampleSettings = `"settings":{` + sampleBuild + `,"port":80,"memory_bytes":67108864,"check_path":"/up"}`
-	sampleRetry    = `{"keep_config":false,"to":1,"again":true,"move_data":false,"port":80,"memory_bytes":67108864,"config":{"set":{"A":"b","REF":"${A}"},"templates":["REF"],"unset":["B"]}}`
+	sampleRetry    = `{"keep_config":false,"skip_release_command":false,"to":1,"again":true,"move_data":false,"port":80,"memory_bytes":67108864,"config":{"set":{"A":"b","REF":"${A}"},"templates":["REF"],"unset":["B"]}}`
 )
 
 // bodies are requests that would work; attacks change one field of one.

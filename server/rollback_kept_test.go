@@ -26,3 +26,20 @@ func TestARollbackSaysThatAnUnsetVariableStaysUnset(t *testing.T) {
 		}
 	})
 }
+
+func TestARollbackCanSkipItsReleaseCommand(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		h.mustDeploy("blog", procfile("web: ok 1\nrelease: ok\n"))
+		h.mustDeploy("blog", procfile("web: ok 2\nrelease: ok\n"))
+		for _, skip := range []bool{true, false} {
+			res, err := h.client.Rollback(t.Context(), "blog", api.Rollback{SkipReleaseCommand: skip})
+			h.change(res, err)
+			x, err := h.server.Store.State().Deployment(res.Deployment)
+			if h.must(err); x.CommandAt.IsZero() != skip {
+				t.Errorf("skip is %v, and the command ran at %v", skip, x.CommandAt)
+			}
+		}
+	})
+}

@@ -23,6 +23,7 @@ func RollbackVerb() *command.Verb {
 		Flags: append(rollbackWaitFlags(),
 			&cli.StringFlag{Name: "confirm", Usage: "`APP`: confirm --with-data, or a move to another database or volume"},
 			&cli.BoolFlag{Name: "keep-config", Usage: "keep the current environment variables, such as a rotated key"},
+			&cli.BoolFlag{Name: "skip-release-command", Usage: "do not run the release command of the earlier release"},
 			&cli.BoolFlag{Name: "with-data", Usage: "also return databases and volumes to the moment before the migration"},
 			&cli.StringFlag{Name: "before", Usage: "`VERSION`: with --with-data, take the data from before this release"},
 			&cli.StringSliceFlag{Name: "database", Usage: "`NAME`: with --with-data, roll back only this database; repeatable"},
@@ -66,7 +67,8 @@ func rollback(ctx context.Context, in *command.Invocation) error {
 	} else if in.Bool("with-data") {
 		return rollBackWithData(ctx, in, to)
 	}
-	request := api.Rollback{To: to, Again: in.Bool("again"), KeepConfig: in.Bool("keep-config")}
+	request := api.Rollback{To: to, Again: in.Bool("again"), KeepConfig: in.Bool("keep-config"),
+		SkipReleaseCommand: in.Bool("skip-release-command")}
 	if err := readFix(in, &request); err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ import (
 func (s *service) planRollback(
 	ctx context.Context, st *cluster.State, app *cluster.App, in api.Rollback,
 ) (*api.Preview, command.Rollback, error) {
-	change := command.Rollback{By: s.By(ctx), App: app.Name, To: in.To, Again: in.Again}
+	change := command.Rollback{By: s.By(ctx), App: app.Name, To: in.To, Again: in.Again, SkipReleaseCommand: in.SkipReleaseCommand}
 	old, err := change.Target(st)
 	if err = cmp.Or(err, command.Authorize(st, change)); err != nil {
 		return nil, change, err
@@ -128,7 +128,8 @@ func (s *service) Rollback(ctx context.Context, name cluster.AppName, in api.Rol
 		in.To = change.To
 		return change, err
 	})
-	again := map[bool]string{true: " --again"}[in.Again] + map[bool]string{true: " --keep-config"}[in.KeepConfig]
+	again := map[bool]string{true: " --again"}[in.Again] + map[bool]string{true: " --keep-config"}[in.KeepConfig] +
+		map[bool]string{true: " --skip-release-command"}[in.SkipReleaseCommand]
 	return res, effect.ConfirmWith(err, fmt.Sprintf("paas rollback %s -a %s --confirm %[2]s", in.To, name)+again)
 }
 

@@ -23,8 +23,9 @@ var addedSinceFormat4 = map[string]string{
 	"command.NoteRehearsal.DamagedPacks": "packs exist from level 6 on",
 	"cluster.BackupSettings.former":      "it is set from level 6 on",
 
-	"command.AcceptVolumeLoss.AnyNode": "it needs level 6",
-	"cluster.Declaration.omit_port":    "a release with it needs level 6",
+	"command.Rollback.SkipReleaseCommand": "it needs level 6",
+	"command.AcceptVolumeLoss.AnyNode":    "it needs level 6",
+	"cluster.Declaration.omit_port":       "a release with it needs level 6",
 
 	"cluster.Secret.Links":         "a value with references needs level 6",
 	"cluster.Link.retired":         "it is set from level 6 on",

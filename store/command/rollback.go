@@ -25,9 +25,14 @@ type Rollback struct {
 	MovesData bool `cbor:",omitempty"`
 	// Fix changes the release that Again retries; it may be nil.
 	Fix *Fix `cbor:",omitempty"`
+	// SkipReleaseCommand begins the deployment with its rollout. It excludes Again, whose migration may never have run.
+	SkipReleaseCommand bool `cbor:",omitempty"`
 }
 
 func (c Rollback) fieldLevel() int {
+	if c.SkipReleaseCommand {
+		return cluster.LevelOrigins
+	}
 	if c.Fix != nil {
 		return max(cluster.LevelBuildSettings, levelOfValues(c.Fix.Set))
 	}
@@ -45,6 +50,10 @@ func (c Rollback) apply(d *cluster.Draft) (Outcome, error) {
 	if err := noActiveDeployment(d, c.App); err != nil {
 		return Outcome{}, err
 	}
+	if c.Again && c.SkipReleaseCommand {
+		return Outcome{}, cluster.Invalid("version", "the retry of a failed release cannot skip its release command").
+			WithHint("omit --skip-release-command")
+	}
 	next, err := c.Next(d.State())
 	if err != nil {
 		return Outcome{}, err
@@ -59,6 +68,11 @@ func (c Rollback) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if c.MovesData {
 		skipTrial(d, out.Deployment)
+	}
+	if found, missing := d.State().Deployment(out.Deployment); missing == nil && c.SkipReleaseCommand {
+		x := *found
+		x.State = cluster.DeploymentRolling
+		d.PutDeployment(x)
 	}
 	return out, err
 }
