@@ -154,7 +154,7 @@ delivery: build ## Git sources, review apps, tests and promotion against real Gi
 	@scripts/images busybox node postgres
 	gitea=$$(scripts/host gitea) && PAAS_GITEA=$$gitea PAAS_BINARY=$(CURDIR)/bin/paas \
 	  go test -tags e2e,delivery -count=1 -parallel 1 -timeout 40m -run "$(DELIVERY)" -v ./scripts/e2e
-	PAAS_GITEA=$$(scripts/host gitea) go test -tags delivery -count=1 -run Delivery ./server ./server/sources
+	PAAS_GITEA=$$(scripts/host gitea) go test -tags delivery -count=1 -run Delivery ./server ./server/git/sources
 
 IAC_TEST = PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,iac -count=1 -timeout 60m -v ./scripts/e2e -run
 PROVIDER ?= $(CURDIR)/bin/terraform-provider-paas
@@ -279,6 +279,6 @@ SCALE_BENCH = go test -p 1 -run '^$$' -timeout 40m -bench '^BenchmarkScale$(SCAL
 bench-scale: build ## the control plane with 1,000 and 5,000 nodes, then one host with 50 and 500 apps; SCALE=PATTERN selects some
 	$(SCALE_BENCH) -benchtime 15x ./scheduler
 	$(SCALE_BENCH) -benchtime 100x ./router
-	$(SCALE_BENCH) -benchtime 5x ./server/fleet ./server/apps ./server/deploy ./server/whatif
-	$(SCALE_BENCH) -benchtime 1x ./server ./server/observe ./server/drain ./telemetry/stores
+	$(SCALE_BENCH) -benchtime 5x ./server/fleet ./server/apps ./server/deploy ./server/readiness/whatif
+	$(SCALE_BENCH) -benchtime 1x ./server ./server/observe ./server/observe/logdrain ./telemetry/stores
 	PAAS_BINARY=$(CURDIR)/bin/paas $(SCALE_BENCH) -benchtime 1x -tags e2e,bench ./scripts/e2e

@@ -9,18 +9,18 @@ import (
 	"testing"
 )
 
-// unguarded lists the files of the control plane that connect without a dialer or transport of server/outgoing, and why
+// unguarded lists the files of the control plane that connect without a dialer or transport of server/control/outgoing, and why
 // users cannot choose the destination freely. Agents and routers connect only to nodes, replicas, resolvers and the CA.
 var unguarded = map[string]string{
-	"builder/login.go":                      "through Docker, after server/registries has checked the host",
+	"builder/login.go":                      "through Docker, after server/deploy/registries has checked the host",
 	"builder/pull.go":                       "through Docker, after Request.CheckRegistry",
 	"builder/registry/registrytest/push.go": "to the registries of tests",
 	"issuance/lookup.go":                    "DNS queries to the name servers of a domain",
 	"issuance/probe.go":                     "to ports 80 and 443 of a domain, except in container networks and at reserved addresses",
 	"server/backup_restored.go":             "to the nodes of a backup",
-	"server/certs/dns01.go":                 "to the CA of the cluster's settings",
-	"server/certs/served.go":                "to the routers",
-	"server/githost/hook.go":                "to the server's own Unix socket",
+	"server/network/certs/dns01.go":         "to the CA of the cluster's settings",
+	"server/network/certs/served.go":        "to the routers",
+	"server/git/githost/hook.go":            "to the server's own Unix socket",
 	"server/recover.go":                     "to the other servers",
 	"telemetry/process.go":                  "to the Unix sockets of the stores",
 }
@@ -61,7 +61,7 @@ func (s *source) connections() (all []ast.Node) {
 func TestOutgoingConnectionsPassTheGuard(t *testing.T) {
 	seen := map[string]bool{}
 	for _, s := range code(t) {
-		if slices.Contains([]string{"agent", "api", "cli", "router", "scripts", "terraform"}, s.top) || s.dir == "server/outgoing" {
+		if slices.Contains([]string{"agent", "api", "cli", "router", "scripts", "terraform"}, s.top) || s.dir == "server/control/outgoing" {
 			continue
 		}
 		for _, n := range s.connections() {

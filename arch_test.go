@@ -517,7 +517,7 @@ var programs = map[string]string{
 	"agent/carrier/client.go":            "this program, as the carrier of links",
 	"agent/engine/firewall_shortcuts.go": "iptables, for one rule in the chain that Docker leaves to its users",
 	"agent/hostfirewall/detect.go":       "the tools of firewalls, to list their rules",
-	"server/githost/git.go":              "git's own http-backend",
+	"server/git/githost/git.go":          "git's own http-backend",
 	"server/git/program.go":              "git, on repositories of ours",
 	"builder/cgroup/slice.go":            "systemctl, for the slice of build steps",
 	"telemetry/process.go":               "paas itself, as the process that keeps measurements",
@@ -537,7 +537,7 @@ var programs = map[string]string{
 	"scripts/peers/proxies.go":           "other proxies, to be measured",
 	"scripts/fixture/programs.go":        "the programs that tests name",
 	"scripts/gitea/server.go":            "Gitea, for tests",
-	"server/forge/forgetest/repo.go":     "git, on the repositories of tests",
+	"server/git/forge/forgetest/repo.go": "git, on the repositories of tests",
 }
 
 func TestOnlyAFewFilesStartPrograms(t *testing.T) {

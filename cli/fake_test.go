@@ -24,7 +24,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/logline"
 	"paas/cluster/metric"
-	alertnotify "paas/server/notify"
+	alertnotify "paas/server/observe/notify"
 )
 
 // fake serves fakeData, and scripts what a dataset cannot express: deploys, terminals, refusals, and responses that

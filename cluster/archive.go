@@ -34,7 +34,7 @@ const LevelIncrementalBackups = 6
 const BackupsKept = 7 * 24 * time.Hour
 
 // Archive is the set of backups of a volume or a service. The state does not list the backups; their file names do (see
-// server/archive).
+// server/data/archive).
 type Archive struct {
 	ID     ArchiveID  `json:"id"`
 	App    AppName    `json:"app"`

@@ -13,8 +13,8 @@ import (
 	"paas/cluster"
 	"paas/scripts/fixture"
 	"paas/scripts/heldport"
-	"paas/server/backupfile"
 	"paas/server/control"
+	"paas/server/data/backupfile"
 )
 
 func TestTokens(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"paas/cluster/metric"
 	"paas/scheduler"
 	"paas/scripts/heldport"
-	"paas/server/alerts"
 	"paas/server/control/controltest"
+	"paas/server/observe/alerts"
 )
 
 // fakeMetrics is an alerts.Querier that reports one node as down while down is set.

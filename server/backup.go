@@ -12,11 +12,11 @@ import (
 	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
-	"paas/server/backupfile"
 	"paas/server/control"
+	"paas/server/data/backupfile"
 	"paas/server/deploy"
 	"paas/server/git"
-	"paas/server/githost"
+	"paas/server/git/githost"
 	"paas/store/codec"
 	"paas/store/command"
 )

@@ -13,12 +13,12 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
-	"paas/server/archive"
-	"paas/server/backupfile"
-	"paas/server/databases"
-	"paas/server/extract"
-	"paas/server/outgoing"
-	"paas/server/statebackup"
+	"paas/server/control/outgoing"
+	"paas/server/data/archive"
+	"paas/server/data/backupfile"
+	"paas/server/data/databases"
+	"paas/server/data/extract"
+	"paas/server/data/statebackup"
 	"paas/store/codec"
 )
 

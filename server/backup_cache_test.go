@@ -12,9 +12,9 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scripts/fakes3"
-	"paas/server/archive"
-	"paas/server/extract"
-	"paas/server/outgoing"
+	"paas/server/control/outgoing"
+	"paas/server/data/archive"
+	"paas/server/data/extract"
 )
 
 // offsiteVolume is the volume data of blog, on a server that caches nothing of its bucket.

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"paas/api/increment"
-	"paas/server/archive"
-	"paas/server/archive/chunk"
+	"paas/server/data/archive"
+	"paas/server/data/archive/chunk"
 )
 
 // asIncrement plays a node whose volume is a single entry.

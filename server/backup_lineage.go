@@ -8,9 +8,9 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/server/archive"
-	"paas/server/lineage"
-	"paas/server/statebackup"
+	"paas/server/data/archive"
+	"paas/server/data/lineage"
+	"paas/server/data/statebackup"
 )
 
 // describeArchives gives each archive of the cluster its description in the bucket, once in a leader's term, and again

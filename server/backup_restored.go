@@ -12,8 +12,8 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/auth"
-	"paas/server/backupfile"
-	"paas/server/databases"
+	"paas/server/data/backupfile"
+	"paas/server/data/databases"
 	"paas/store/codec"
 )
 

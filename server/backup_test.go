@@ -14,7 +14,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scripts/heldport"
-	"paas/server/backupfile"
+	"paas/server/data/backupfile"
 )
 
 const testPassphrase = "correct horse"

@@ -11,10 +11,10 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/server/archive"
-	"paas/server/archive/chunk"
-	"paas/server/databases"
-	"paas/server/extract"
+	"paas/server/data/archive"
+	"paas/server/data/archive/chunk"
+	"paas/server/data/databases"
+	"paas/server/data/extract"
 )
 
 // RestoredVolume is a volume in a backup of the state.

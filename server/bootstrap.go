@@ -15,7 +15,7 @@ import (
 	"paas/atomicfile"
 	"paas/cluster"
 	"paas/identity"
-	"paas/server/backupfile"
+	"paas/server/data/backupfile"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"paas/builder"
 	"paas/cluster"
 	"paas/server/deploy"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge/forgetest"
 )
 
 // heldBuildBed is a buildBed whose third server builds any tree, for as long as a test wants.

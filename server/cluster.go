@@ -10,9 +10,9 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
-	"paas/server/alerts"
 	"paas/server/control"
 	"paas/server/fleet"
+	"paas/server/observe/alerts"
 	"paas/store"
 	"paas/store/codec"
 )

@@ -20,10 +20,10 @@ import (
 	"paas/cluster/setting"
 	"paas/identity/release"
 	"paas/issuance"
-	"paas/server/catalogs"
+	"paas/server/control/settings"
 	"paas/server/deploy"
-	"paas/server/settings"
-	"paas/server/updates"
+	"paas/server/deploy/imageupdates"
+	"paas/server/projects/catalogs"
 	"paas/telemetry"
 )
 
@@ -81,7 +81,7 @@ type Config struct {
 	// repositories replaces the Git servers of catalogs in tests.
 	repositories catalogs.Repositories
 	// registries replaces the registries of image updates in tests.
-	registries updates.OpenFunc
+	registries imageupdates.OpenFunc
 	// asker replaces the system's resolver and the network in tests.
 	asker issuance.Prober
 	// raftTimeout replaces Raft's timeouts and its lease in tests; 0 keeps the store's.

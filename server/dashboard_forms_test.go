@@ -13,7 +13,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scripts/fakes3"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge/forgetest"
 )
 
 // dashboardUser submits the dashboard's forms to a real server.

@@ -15,7 +15,7 @@ import (
 	"paas/project"
 	"paas/project/compose"
 	"paas/server/deploy"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge/forgetest"
 )
 
 // taggedImages gives each tag its own digest. The image vault:TAG declares the VOLUME /TAG.

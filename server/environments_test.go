@@ -11,7 +11,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge/forgetest"
 )
 
 const clonedFile = `

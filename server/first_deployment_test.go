@@ -9,7 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge/forgetest"
 )
 
 func TestANewAppKeepsThePortOnWhichItListens(t *testing.T) {

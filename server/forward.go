@@ -17,7 +17,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
-	"paas/server/githost"
+	"paas/server/git/githost"
 	"paas/wait"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"paas/cluster"
 	"paas/scripts/fixture"
-	"paas/server/githost"
+	"paas/server/git/githost"
 )
 
 // clone is a git work tree that pushes to a host with the real git.

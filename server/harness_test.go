@@ -35,9 +35,9 @@ import (
 	"paas/issuance"
 	"paas/scripts/fixture"
 	"paas/scripts/heldport"
-	"paas/server/catalogs"
 	"paas/server/deploy"
-	"paas/server/githost"
+	"paas/server/git/githost"
+	"paas/server/projects/catalogs"
 	"paas/store/command"
 	"paas/wait"
 )

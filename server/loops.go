@@ -9,9 +9,9 @@ import (
 
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/control/settings"
 	"paas/server/deploy"
 	"paas/server/fleet"
-	"paas/server/settings"
 	"paas/store/command"
 	"paas/wait"
 )

@@ -12,7 +12,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
-	"paas/server/backupfile"
+	"paas/server/data/backupfile"
 	"paas/store"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/server/extract"
+	"paas/server/data/extract"
 )
 
 // replaceBucket moves the backups to another bucket, at times while the servers cache none. It empties the old bucket when the

@@ -11,7 +11,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge/forgetest"
 )
 
 // modelProject is what users have made of a project or an environment. It ends when that is destroyed.

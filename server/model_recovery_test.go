@@ -15,7 +15,7 @@ import (
 	"paas/cluster"
 	"paas/scripts/fakes3"
 	"paas/scripts/heldport"
-	"paas/server/offsite"
+	"paas/server/data/offsite"
 )
 
 // bucketDelay is how long a change may take to reach the bucket.

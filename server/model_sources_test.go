@@ -6,7 +6,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge/forgetest"
 )
 
 func (m *model) lastCommit(name cluster.ProjectName) cluster.SourceCommit {

@@ -13,7 +13,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/updates"
+	"paas/server/deploy/imageupdates"
 )
 
 // stubRegistry has the image web:1.0.0, a new major version, and the patches that a test publishes. Those with an odd number
@@ -32,7 +32,7 @@ func (r *stubRegistry) with(f func()) {
 	f()
 }
 
-func (r *stubRegistry) open(context.Context, *cluster.App, string) (_ updates.Repository, err error) {
+func (r *stubRegistry) open(context.Context, *cluster.App, string) (_ imageupdates.Repository, err error) {
 	r.with(func() { r.requests++; err = r.failure })
 	return r, err
 }

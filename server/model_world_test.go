@@ -16,7 +16,7 @@ import (
 	"paas/cluster"
 	"paas/scripts/fakes3"
 	"paas/server/deploy"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge/forgetest"
 )
 
 // model is a cluster under the model test.

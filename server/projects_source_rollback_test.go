@@ -6,7 +6,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge/forgetest"
 )
 
 // fileWithKey gives the shared API_KEY to web and worker, but not to clock.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge/forgetest"
 )
 
 func TestACommittedCommandShowsNoSharedVariable(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge/forgetest"
 )
 
 // shareAndRead changes shared variables, and returns what the command prints.

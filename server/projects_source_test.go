@@ -11,8 +11,8 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scripts/await"
-	"paas/server/forge"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge"
+	"paas/server/git/forge/forgetest"
 )
 
 const (

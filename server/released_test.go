@@ -15,14 +15,14 @@ import (
 
 	"paas/cluster"
 	"paas/scripts/released"
-	"paas/server/alerts"
-	"paas/server/archive"
 	"paas/server/auth"
-	"paas/server/certs"
 	"paas/server/control"
-	"paas/server/databases"
+	"paas/server/data/archive"
+	"paas/server/data/databases"
 	"paas/server/deploy"
+	"paas/server/network/certs"
 	"paas/server/observe"
+	"paas/server/observe/alerts"
 	"paas/store"
 )
 

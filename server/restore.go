@@ -18,10 +18,10 @@ import (
 	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
-	"paas/server/backupfile"
 	"paas/server/control"
+	"paas/server/data/backupfile"
 	"paas/server/git"
-	"paas/server/githost"
+	"paas/server/git/githost"
 	"paas/store"
 )
 

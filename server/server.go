@@ -18,16 +18,16 @@ import (
 	"paas/identity"
 	"paas/server/auth"
 	"paas/server/control"
-	"paas/server/databases"
+	"paas/server/control/settings"
+	"paas/server/data/databases"
 	"paas/server/deploy"
+	"paas/server/deploy/rehearsal"
 	"paas/server/fleet"
+	"paas/server/fleet/upgrade"
 	"paas/server/git"
-	"paas/server/githost"
-	"paas/server/gitops"
+	"paas/server/git/githost"
 	"paas/server/observe"
-	"paas/server/rehearsal"
-	"paas/server/settings"
-	"paas/server/upgrade"
+	"paas/server/projects/gitops"
 	"paas/store"
 	"paas/wait"
 )
@@ -83,7 +83,7 @@ func New(c Config) (_ *Server, err error) {
 	if err := s.open(c, began); err != nil {
 		return nil, err
 	}
-	if err := s.compose(c, began); err != nil {
+	if err := s.assemble(c, began); err != nil {
 		return nil, err
 	}
 	return s, nil

@@ -11,7 +11,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scripts/await"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge/forgetest"
 )
 
 func TestDeliveryRepeatsAnInterruptedBuildButNotItsRollout(t *testing.T) {

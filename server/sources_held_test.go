@@ -5,7 +5,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge/forgetest"
 )
 
 func TestACheckSeesThatAHeldCommitWasDeployedByHand(t *testing.T) {

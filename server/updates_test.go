@@ -10,8 +10,8 @@ import (
 	"paas/cluster"
 	"paas/scripts/await"
 	"paas/server/control"
-	"paas/server/forge/forgetest"
-	"paas/server/registries"
+	"paas/server/deploy/registries"
+	"paas/server/git/forge/forgetest"
 	"paas/store/command"
 )
 

@@ -16,7 +16,7 @@ import (
 	"paas/project"
 	"paas/project/compose"
 	"paas/server/deploy"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge/forgetest"
 )
 
 // A trial is one attempt at a change, with apps of its own. APP and SIDE are the services of a project. APP has the

@@ -15,7 +15,7 @@ import (
 	"paas/cli/storage"
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/server/backupfile"
+	"paas/server/data/backupfile"
 )
 
 // BackupVerb returns the command "paas backup".

@@ -18,9 +18,9 @@ import (
 	"paas/cli/storage"
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/server/archive"
-	"paas/server/extract"
-	"paas/server/outgoing"
+	"paas/server/control/outgoing"
+	"paas/server/data/archive"
+	"paas/server/data/extract"
 )
 
 const notExtracted = "nothing was extracted"

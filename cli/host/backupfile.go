@@ -16,7 +16,7 @@ import (
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/server/backupfile"
+	"paas/server/data/backupfile"
 )
 
 // saveBackup writes a backup file atomically: the file has a temporary name until it has been verified.

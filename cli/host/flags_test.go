@@ -14,7 +14,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
-	"paas/server/settings"
+	"paas/server/control/settings"
 )
 
 // withBuildFlags is an invocation of a command that runs a builder.

@@ -18,7 +18,7 @@ import (
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/server/githost"
+	"paas/server/git/githost"
 )
 
 // InternalVerbs returns the hidden commands that paas runs on a node.

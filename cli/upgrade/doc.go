@@ -1,3 +1,3 @@
 // Package upgrade is the command "paas cluster upgrade". It uploads a release and shows the progress; the leader does the
-// work (server/upgrade).
+// work (server/fleet/upgrade).
 package upgrade

@@ -16,8 +16,8 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"paas/scripts/heldport"
-	"paas/server/githubapp/githubtest"
-	"paas/server/idtoken/idtokentest"
+	"paas/server/auth/idtoken/idtokentest"
+	"paas/server/git/githubapp/githubtest"
 )
 
 // stranger returns h for a machine without a login, whose commands have more environment variables.

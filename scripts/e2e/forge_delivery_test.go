@@ -11,7 +11,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scripts/gitea"
-	"paas/server/forge"
+	"paas/server/git/forge"
 )
 
 // delivery is a cluster of one node and a Gitea. shop is a private repository of the user team, with a static site that

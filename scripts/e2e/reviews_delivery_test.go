@@ -17,7 +17,7 @@ import (
 	"paas/cluster"
 	"paas/scripts/fixture"
 	"paas/scripts/gitea"
-	"paas/server/forge"
+	"paas/server/git/forge"
 )
 
 // guestbookFiles returns the sample guestbook with tests that fail unless their database is empty.

@@ -20,8 +20,8 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scripts/gitea"
-	"paas/server/forge"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge"
+	"paas/server/git/forge/forgetest"
 )
 
 func TestDeliveryFromGitea(t *testing.T) {

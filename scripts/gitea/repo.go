@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"paas/scripts/await"
-	"paas/server/forge"
-	"paas/server/forge/forgetest"
+	"paas/server/git/forge"
+	"paas/server/git/forge/forgetest"
 )
 
 // Files are the changes of a commit; see forgetest.Files.

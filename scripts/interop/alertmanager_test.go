@@ -11,9 +11,9 @@ import (
 	"paas/scripts/await"
 	"paas/scripts/fixture"
 	"paas/scripts/heldport"
-	"paas/server/alerts"
 	"paas/server/control"
 	"paas/server/control/controltest"
+	"paas/server/observe/alerts"
 	"paas/store/command"
 )
 

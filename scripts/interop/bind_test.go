@@ -13,7 +13,7 @@ import (
 	"paas/scripts/await"
 	"paas/scripts/fixture"
 	"paas/scripts/heldport"
-	"paas/server/zones"
+	"paas/server/network/dnsprovider"
 )
 
 const tsigSecret = "c2VjcmV0IG9mIHRoZSBpbnRlcm9wIHRlc3Rz"
@@ -66,13 +66,13 @@ func lookUp(server, name string, kind uint16) (records []dns.RR) {
 	return records
 }
 
-func present(t *testing.T, server, key string, secret cluster.Redacted, domain string) (*zones.Challenge, error) {
-	account, err := zones.Open(&cluster.DNSAccount{Provider: cluster.DNSUpdates, Server: server, KeyID: key}, secret,
-		zones.Config{Guard: loopback})
+func present(t *testing.T, server, key string, secret cluster.Redacted, domain string) (*dnsprovider.Challenge, error) {
+	account, err := dnsprovider.Open(&cluster.DNSAccount{Provider: cluster.DNSUpdates, Server: server, KeyID: key}, secret,
+		dnsprovider.Config{Guard: loopback})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return zones.Present(t.Context(), account, server, zones.Record{Name: "_acme-challenge." + domain, Value: "proof"})
+	return dnsprovider.Present(t.Context(), account, server, dnsprovider.Record{Name: "_acme-challenge." + domain, Value: "proof"})
 }
 
 func TestBINDServesChallenges(t *testing.T) {

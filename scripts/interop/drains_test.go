@@ -16,12 +16,12 @@ import (
 	"paas/scripts/await"
 	"paas/scripts/fixture"
 	"paas/scripts/heldport"
-	"paas/server/drain"
+	"paas/server/observe/logdrain"
 )
 
 func sendTo(t *testing.T, address string, lines ...drain.Line) {
 	t.Helper()
-	target, err := drain.New(&cluster.DrainTarget{URL: address}, loopback)
+	target, err := logdrain.New(&cluster.DrainTarget{URL: address}, loopback)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,8 +44,8 @@ func TestRsyslogFilesAllPartsOfALongLineUnderItsApp(t *testing.T) {
 	modules, _ := filepath.Glob(installed(t, "usr/lib/*/rsyslog")) // the pattern is valid
 	config := fixture.AddFile(t, dir, "rsyslog.conf", fmt.Sprintf(rsyslogConfig, dir, portOf(address), out))
 	start(t, program(t, "usr/sbin/rsyslogd", "-n", "-iNONE", "-M", strings.Join(modules, ":"), "-f", config), address)
-	line := func(text string) drain.Line {
-		return drain.Line{Labels: []string{"app", "blog", "instance", "web.1", "node", "h1", "source", "app"},
+	line := func(text string) logdrain.Line {
+		return logdrain.Line{Labels: []string{"app", "blog", "instance", "web.1", "node", "h1", "source", "app"},
 			Entry: logline.Entry{At: time.Now().UnixNano(), Text: text, Fields: []string{"level", "error"}}}
 	}
 	long := strings.Repeat("größe=12,", 1480) // 16 KiB
@@ -70,16 +70,16 @@ func TestPrometheusEndsTheSeriesOfAStoppedReplica(t *testing.T) {
 	base := "http://" + address + "/prom"
 	await.True(t, "Prometheus is ready", func() bool { return get(base+"/-/ready", nil) })
 	const queue = "a \"b\",c=\\\n"
-	var stale drain.Staleness
+	var stale logdrain.Staleness
 	began := time.Now().Add(-time.Minute)
 	for step, releases := range [][]string{{"v1"}, {"v1", "v2"}, {"v2"}, {"v2"}, {"v2"}, {"v2"}} {
-		var lines []drain.Line
+		var lines []logdrain.Line
 		for _, release := range releases {
 			r := metric.SampleSet{Labels: []string{"app", "blog", "release", release}}
 			r.Add(metric.JoinSeries("jobs", []string{"queue", queue}), 1)
 			at := began.Add(time.Duration(step) * metric.SampleInterval)
 			stale.Observe(&r, at)
-			lines = append(lines, drain.MetricLine(&r, at))
+			lines = append(lines, logdrain.MetricLine(&r, at))
 		}
 		sendTo(t, "prometheus+"+base+[]string{"", "/api/v1/write"}[step%2], append(lines, stale.Markers()...)...)
 	}

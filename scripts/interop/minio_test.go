@@ -13,7 +13,7 @@ import (
 	"paas/cluster"
 	"paas/scripts/await"
 	"paas/scripts/heldport"
-	"paas/server/archive"
+	"paas/server/data/archive"
 )
 
 func TestMinIOBucketWithVersionsNeedsALifecycleRule(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 	"paas/cluster"
 	"paas/scripts/fixture"
 	"paas/scripts/heldport"
-	"paas/server/notify"
+	"paas/server/observe/notify"
 )
 
 // Postfix runs as the existing user "mail". It has no queue manager, so mail stays in its incoming queue.

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"paas/scripts/await"
-	"paas/server/outgoing"
+	"paas/server/control/outgoing"
 )
 
 // loopback is the guard of an owner's destinations, which may be on this host.

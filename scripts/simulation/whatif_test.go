@@ -9,7 +9,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
-	"paas/server/whatif"
+	"paas/server/readiness/whatif"
 	"paas/store/command"
 )
 

@@ -10,9 +10,9 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
-	"paas/server/datarefs"
 	"paas/server/deploy"
-	"paas/server/releaseplan"
+	"paas/server/deploy/datarefs"
+	"paas/server/deploy/releaseplan"
 	"paas/store/command"
 )
 

@@ -7,7 +7,7 @@ import (
 	"paas/api/paging"
 	"paas/api/rest"
 	"paas/cluster"
-	"paas/server/appcache"
+	"paas/server/control/appcache"
 )
 
 // listService implements api.AppListService.

@@ -12,9 +12,9 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/scripts/scale"
-	"paas/server/buildpool"
 	"paas/server/control/controltest"
-	"paas/server/databases"
+	"paas/server/data/databases"
+	"paas/server/deploy/buildpool"
 )
 
 func newListService(t testing.TB) *listService {

@@ -7,12 +7,12 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
-	"paas/server/buildpool"
 	"paas/server/control"
-	"paas/server/databases"
+	"paas/server/data/databases"
 	"paas/server/deploy"
+	"paas/server/deploy/buildpool"
 	"paas/server/fleet"
-	"paas/server/githost"
+	"paas/server/git/githost"
 )
 
 // Config configures a Manager.

@@ -7,7 +7,7 @@ import (
 
 	"paas/server/control"
 	"paas/server/deploy"
-	"paas/server/githost"
+	"paas/server/git/githost"
 	"paas/wait"
 )
 

@@ -13,9 +13,9 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
-	"paas/server/certs"
 	"paas/server/control"
-	"paas/server/releaseplan"
+	"paas/server/deploy/releaseplan"
+	"paas/server/network/certs"
 	"paas/store/command"
 )
 

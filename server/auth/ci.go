@@ -12,8 +12,8 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/server/auth/idtoken"
 	"paas/server/control"
-	"paas/server/idtoken"
 )
 
 // jobTokenLife is the lifetime of the token that a CI job gets.

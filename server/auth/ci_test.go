@@ -11,9 +11,9 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/server/auth/idtoken/idtokentest"
 	"paas/server/control"
 	"paas/server/control/controltest"
-	"paas/server/idtoken/idtokentest"
 	"paas/store/command"
 )
 

@@ -8,8 +8,8 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/auth/signin"
 	"paas/server/control"
-	"paas/server/signin"
 )
 
 // Config configures a Service.

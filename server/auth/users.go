@@ -8,7 +8,7 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
-	"paas/server/signin"
+	"paas/server/auth/signin"
 	"paas/store/command"
 )
 

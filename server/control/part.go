@@ -12,7 +12,7 @@ import (
 	"paas/identity"
 )
 
-// Part lists what a feature adds to a server. A feature joins with one line in Server.compose.
+// Part lists what a feature adds to a server. A feature joins with one line in Server.assemble.
 type Part struct {
 	// Leading run concurrently while this server is the leader.
 	Leading []Loop

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/server/appcache"
+	"paas/server/control/appcache"
 	"paas/wait"
 )
 

@@ -13,7 +13,7 @@ import (
 	"paas/cluster/effect"
 	"paas/cluster/setting"
 	"paas/identity"
-	"paas/server/outgoing"
+	"paas/server/control/outgoing"
 	"paas/store"
 	"paas/wait"
 )

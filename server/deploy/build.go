@@ -14,11 +14,11 @@ import (
 	"paas/cluster"
 	"paas/cluster/logline"
 	"paas/identity"
-	"paas/server/buildpool"
 	"paas/server/control"
-	"paas/server/diagnosis"
-	"paas/server/registries"
-	"paas/server/releaseplan"
+	"paas/server/deploy/buildpool"
+	"paas/server/deploy/diagnosis"
+	"paas/server/deploy/registries"
+	"paas/server/deploy/releaseplan"
 	"paas/store/command"
 )
 

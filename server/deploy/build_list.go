@@ -8,9 +8,9 @@ import (
 	"paas/api/paging"
 	"paas/api/rest"
 	"paas/cluster"
-	"paas/server/appcache"
-	"paas/server/buildpool"
 	"paas/server/control"
+	"paas/server/control/appcache"
+	"paas/server/deploy/buildpool"
 )
 
 // buildListService implements api.BuildListService.

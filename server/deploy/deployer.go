@@ -7,10 +7,10 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/server/buildpool"
 	"paas/server/control"
+	"paas/server/deploy/buildpool"
+	"paas/server/deploy/sourcestore"
 	"paas/server/fleet"
-	"paas/server/sourcestore"
 )
 
 // Config configures a Deployer.

@@ -8,8 +8,8 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
-	"paas/server/diagnosis"
-	"paas/server/releaseplan"
+	"paas/server/deploy/diagnosis"
+	"paas/server/deploy/releaseplan"
 	"paas/store/command"
 	"paas/wait"
 )

@@ -18,7 +18,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/server/control"
-	"paas/server/diagnosis"
+	"paas/server/deploy/diagnosis"
 	"paas/server/fleet"
 	"paas/store/command"
 	"paas/wait"

@@ -7,8 +7,8 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/buildpool"
 	"paas/server/control"
+	"paas/server/deploy/buildpool"
 	"paas/store/command"
 	"paas/wait"
 )

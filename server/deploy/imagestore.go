@@ -7,7 +7,7 @@ import (
 	"paas/builder"
 	"paas/builder/registry"
 	"paas/cluster"
-	"paas/server/buildpool"
+	"paas/server/deploy/buildpool"
 )
 
 // Images builds and stores images. *builder.Builder is the implementation.

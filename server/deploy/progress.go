@@ -12,8 +12,8 @@ import (
 	"paas/cluster/format"
 	"paas/cluster/logline"
 	"paas/server/control"
-	"paas/server/diagnosis"
-	"paas/server/releaseplan"
+	"paas/server/deploy/diagnosis"
+	"paas/server/deploy/releaseplan"
 )
 
 // watcher tells one caller how one deployment goes: it compares each state with

@@ -8,7 +8,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
-	"paas/server/releaseplan"
+	"paas/server/deploy/releaseplan"
 	"paas/store/command"
 )
 

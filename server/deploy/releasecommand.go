@@ -11,8 +11,8 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/server/appcache"
 	"paas/server/control"
+	"paas/server/control/appcache"
 	"paas/server/fleet"
 	"paas/store/command"
 	"paas/wait"

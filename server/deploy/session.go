@@ -11,7 +11,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/effect"
 	"paas/server/control"
-	"paas/server/releaseplan"
+	"paas/server/deploy/releaseplan"
 )
 
 // A Session is one deployment, from the start of its turn. Until the release is committed, a client that disconnects

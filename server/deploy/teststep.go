@@ -16,8 +16,8 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/cluster/logline"
-	"paas/server/buildpool"
 	"paas/server/control"
+	"paas/server/deploy/buildpool"
 	"paas/store/command"
 )
 

@@ -17,8 +17,8 @@ import (
 	"paas/cluster"
 	"paas/cluster/logline"
 	"paas/cluster/metric"
-	"paas/server/appcache"
 	"paas/server/control"
+	"paas/server/control/appcache"
 	"paas/telemetry"
 	"paas/wait"
 )

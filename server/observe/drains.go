@@ -19,7 +19,7 @@ import (
 	"paas/cluster/metric"
 	"paas/identity"
 	"paas/server/control"
-	"paas/server/drain"
+	"paas/server/observe/logdrain"
 	"paas/store/command"
 )
 
@@ -40,14 +40,14 @@ type drainService struct {
 	// unusable holds the creation time of each drain already logged as unusable. Only reconcile uses it.
 	unusable map[cluster.DrainName]time.Time
 	// staleness belongs to queueMetrics, which only the leader's collector calls.
-	staleness drain.Staleness
+	staleness logdrain.Staleness
 }
 
 // runningDrain is the pump of a drain. It holds no copy of the record, whose app can be renamed.
 type runningDrain struct {
 	name      cluster.DrainName
 	createdAt time.Time
-	pump      *drain.Pump
+	pump      *logdrain.Pump
 	stop      context.CancelFunc
 }
 
@@ -92,7 +92,7 @@ func (s *drainService) reconcile(ctx context.Context, st *cluster.State, running
 		}
 		ctx, stop := context.WithCancel(ctx)
 		r := &runningDrain{name: d.Name, createdAt: d.CreatedAt,
-			pump: drain.NewPump(target, s.Log.With("drain", string(d.Name))), stop: stop}
+			pump: logdrain.NewPump(target, s.Log.With("drain", string(d.Name))), stop: stop}
 		s.pumps[d.Name] = r
 		running.Go(func() { r.pump.Run(ctx) })
 	}
@@ -102,7 +102,7 @@ func (s *drainService) reconcile(ctx context.Context, st *cluster.State, running
 func DrainPurpose(name cluster.DrainName) string { return "drain/" + string(name) }
 
 // target decrypts and returns a drain's target. The caller must close it.
-func (s *drainService) target(d *cluster.Drain) (drain.Target, error) {
+func (s *drainService) target(d *cluster.Drain) (logdrain.Target, error) {
 	text, err := s.Sealer.Open(d.Target, DrainPurpose(d.Name))
 	if err != nil {
 		return nil, err
@@ -111,7 +111,7 @@ func (s *drainService) target(d *cluster.Drain) (drain.Target, error) {
 	if err := json.Unmarshal(text, &t); err != nil {
 		return nil, errors.New("read the drain's destination: corrupt data") // err may contain part of the secret
 	}
-	return drain.New(&t, s.Guard(d.Inside))
+	return logdrain.New(&t, s.Guard(d.Inside))
 }
 
 // current returns the drain's record in st, with the app's current name, or nil if the drain was removed.
@@ -132,14 +132,14 @@ func (s *drainService) queueLogs(streams []logline.Stream) {
 		if d == nil || d.ReceivesMetrics() {
 			continue
 		}
-		var lines []drain.Line
+		var lines []logdrain.Line
 		for _, stream := range streams {
 			app, source := metric.Label(stream.Labels, "app"), metric.Label(stream.Labels, "source")
 			if !d.ReceivesLogs(cluster.AppName(app), cluster.LogSource(source)) {
 				continue
 			}
 			for _, l := range stream.Lines {
-				lines = append(lines, drain.Line{Labels: stream.Labels, Entry: l})
+				lines = append(lines, logdrain.Line{Labels: stream.Labels, Entry: l})
 			}
 		}
 		if len(lines) > 0 {
@@ -295,7 +295,7 @@ func (s *drainService) TestDrain(ctx context.Context, name cluster.DrainName) (*
 	ctx, cancel := context.WithTimeout(ctx, drainTestTimeout)
 	defer cancel()
 	now := time.Now()
-	line := drain.Line{Labels: []string{"source", string(cluster.LogSourcePlatform)},
+	line := logdrain.Line{Labels: []string{"source", string(cluster.LogSourcePlatform)},
 		Entry: logline.Entry{At: now.UnixNano(),
 			Text: "drain " + string(name) + " was tested by " + s.By(ctx).Actor, Fields: []string{"level", "info"}}}
 	if d.App != "" {
@@ -304,7 +304,7 @@ func (s *drainService) TestDrain(ctx context.Context, name cluster.DrainName) (*
 	if d.ReceivesMetrics() {
 		line.Fields = []string{"paas_drain_test", "1"}
 	}
-	answer, err := t.Send(ctx, t.Pack([]drain.Line{line}))
+	answer, err := t.Send(ctx, t.Pack([]logdrain.Line{line}))
 	if err != nil {
 		return nil, cluster.Conflict("drain_target", "%s did not accept the test line", d.Address).Because("%v", err).
 			WithHint("fix the destination, or remove the drain and add it again: paas drains remove " + string(name))

@@ -6,7 +6,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/server/drain"
+	"paas/server/observe/logdrain"
 	"paas/telemetry"
 )
 
@@ -15,8 +15,8 @@ func (s *drainService) queueMetrics(moments []telemetry.Moment) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	st := s.Store.State()
-	apps := map[*drain.Pump]cluster.AppName{} // "" for a drain of the whole cluster
-	for _, r := range s.pumps {               // map order does not matter
+	apps := map[*logdrain.Pump]cluster.AppName{} // "" for a drain of the whole cluster
+	for _, r := range s.pumps {                  // map order does not matter
 		if d := r.current(st); d != nil && d.ReceivesMetrics() {
 			apps[r.pump] = d.App
 		}
@@ -32,7 +32,7 @@ func (s *drainService) queueMetrics(moments []telemetry.Moment) {
 		}
 		return false
 	}
-	var lines []drain.Line
+	var lines []logdrain.Line
 	for _, m := range moments {
 		for i := range m.Readings {
 			r, at := &m.Readings[i], time.UnixMilli(m.At)
@@ -40,13 +40,13 @@ func (s *drainService) queueMetrics(moments []telemetry.Moment) {
 				r = &metric.SampleSet{} // it only advances the time
 			}
 			if s.staleness.Observe(r, at); len(r.Names) > 0 {
-				lines = append(lines, drain.MetricLine(r, at))
+				lines = append(lines, logdrain.MetricLine(r, at))
 			}
 		}
 	}
 	lines = append(lines, s.staleness.Markers()...)
 	for pump, app := range apps {
-		own := slices.DeleteFunc(slices.Clone(lines), func(l drain.Line) bool { return !isOfApp(l.Labels, app) })
+		own := slices.DeleteFunc(slices.Clone(lines), func(l logdrain.Line) bool { return !isOfApp(l.Labels, app) })
 		if len(own) > 0 {
 			pump.AddSamples(own)
 		}

@@ -11,21 +11,21 @@ import (
 	"paas/cluster/metric"
 	"paas/server/control"
 	"paas/server/control/controltest"
-	"paas/server/drain"
+	"paas/server/observe/logdrain"
 	"paas/store/command"
 	"paas/telemetry"
 )
 
 // recordingTarget keeps the lines that it is asked to send.
-type recordingTarget struct{ lines []drain.Line }
+type recordingTarget struct{ lines []logdrain.Line }
 
-func (r *recordingTarget) Pack(lines []drain.Line) drain.Payload {
+func (r *recordingTarget) Pack(lines []logdrain.Line) logdrain.Payload {
 	r.lines = append(r.lines, lines...)
 	return nil
 }
-func (*recordingTarget) Send(context.Context, drain.Payload) (string, error) { return "", nil }
-func (*recordingTarget) Address() string                                     { return "" }
-func (*recordingTarget) Close()                                              {}
+func (*recordingTarget) Send(context.Context, logdrain.Payload) (string, error) { return "", nil }
+func (*recordingTarget) Address() string                                        { return "" }
+func (*recordingTarget) Close()                                                 {}
 
 func TestDrainOfAnAppGetsOnlyItsStaleMarkers(t *testing.T) {
 	s, target := newDrainService(controltest.New(t), nil), &recordingTarget{}
@@ -33,7 +33,7 @@ func TestDrainOfAnAppGetsOnlyItsStaleMarkers(t *testing.T) {
 	controltest.Propose(t, s.Plane, command.AddDrain{By: control.Platform(), Drain: cluster.Drain{Name: "prom", App: "blog",
 		Address: "prometheus+https://example.com", Target: cluster.Secret{Key: "k", Box: []byte("b")}}})
 	d, _ := s.Store.State().Drain("prom")
-	pump := drain.NewPump(target, slog.New(slog.DiscardHandler))
+	pump := logdrain.NewPump(target, slog.New(slog.DiscardHandler))
 	s.pumps["prom"] = &runningDrain{name: "prom", createdAt: d.CreatedAt, pump: pump}
 	up := func(labels ...string) metric.SampleSet {
 		return metric.SampleSet{Labels: labels, Names: []string{"up"}, Values: []float64{1}}

@@ -6,7 +6,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/server/appcache"
+	"paas/server/control/appcache"
 	"paas/server/control/controltest"
 )
 

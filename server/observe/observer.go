@@ -11,8 +11,8 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/server/appcache"
 	"paas/server/control"
+	"paas/server/control/appcache"
 	"paas/telemetry"
 )
 

@@ -12,7 +12,7 @@ import (
 	"paas/cluster/effect"
 	"paas/server/control"
 	"paas/server/deploy"
-	"paas/server/pipeline"
+	"paas/server/deploy/pipeline"
 	"paas/store/command"
 )
 

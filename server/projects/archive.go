@@ -7,7 +7,7 @@ import (
 
 	"paas/builder/imagearchive"
 	"paas/cluster"
-	"paas/server/releaseplan"
+	"paas/server/deploy/releaseplan"
 )
 
 const archiveKey = "x-paas.archive"

@@ -9,7 +9,7 @@ import (
 
 	"paas/builder/recipe"
 	"paas/cluster"
-	"paas/server/datarefs"
+	"paas/server/deploy/datarefs"
 )
 
 // copies reports whether a service is yet to get the release of another app as its first.

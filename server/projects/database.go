@@ -11,7 +11,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scheduler"
-	"paas/server/databases"
+	"paas/server/data/databases"
 	"paas/services"
 )
 

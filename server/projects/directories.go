@@ -9,7 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/releaseplan"
+	"paas/server/deploy/releaseplan"
 	"paas/store/command"
 )
 

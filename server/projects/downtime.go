@@ -5,8 +5,8 @@ import (
 
 	"paas/cluster"
 	"paas/scheduler"
-	"paas/server/releaseplan"
-	"paas/server/whatif"
+	"paas/server/deploy/releaseplan"
+	"paas/server/readiness/whatif"
 )
 
 // recordRestart records in a plan that the changes since an earlier state replace the service's replicas.

@@ -10,7 +10,7 @@ import (
 	"paas/cluster/effect"
 	"paas/project/compose"
 	"paas/server/control"
-	"paas/server/pipeline"
+	"paas/server/deploy/pipeline"
 )
 
 // CheckImages refuses a plan whose new images need an approval that ctx lacks, as effect.Terms.Check does. The apply would

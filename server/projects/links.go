@@ -7,7 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/datarefs"
+	"paas/server/deploy/datarefs"
 	"paas/services"
 	"paas/store/command"
 )

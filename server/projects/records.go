@@ -11,7 +11,7 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
-	"paas/server/releaseplan"
+	"paas/server/deploy/releaseplan"
 	"paas/store/command"
 )
 

@@ -11,8 +11,8 @@ import (
 	"paas/api"
 	"paas/builder"
 	"paas/cluster"
-	"paas/server/datarefs"
-	"paas/server/releaseplan"
+	"paas/server/deploy/datarefs"
+	"paas/server/deploy/releaseplan"
 	"paas/store/command"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/datarefs"
+	"paas/server/deploy/datarefs"
 )
 
 // values returns the values of a service's variables. Those that are unset are empty.

@@ -10,7 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
-	"paas/server/whatif"
+	"paas/server/readiness/whatif"
 )
 
 // maxNodeTrials bounds the nodes whose loss is tried, largest first. Each trial is a pass over the whole cluster.

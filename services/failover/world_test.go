@@ -19,7 +19,7 @@ type record struct {
 	swapped bool
 }
 
-// leader is the state that package server/pairs keeps in memory.
+// leader is the state that package server/data/pairs keeps in memory.
 type leader struct {
 	members          [2]Member
 	began            time.Time

@@ -1,0 +1,66 @@
+package statebackup
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"paas/cluster"
+	"paas/cluster/format"
+	"paas/server/data/archive"
+)
+
+// Require is like List, but it returns at least one backup, or an error for users.
+func (r Repository) Require(ctx context.Context) ([]Backup, error) {
+	switch all, foreign, err := r.List(ctx); {
+	case err != nil || len(all) > 0:
+		return all, Unreadable(err)
+	case foreign:
+		return nil, cluster.Invalid("passphrase", "the passphrase does not decrypt any backup in the bucket").
+			Because("it is mistyped, or belongs to another cluster").
+			WithHint("use the key that this command printed on the cluster: paas backup storage key\n" +
+				"it starts with AGE-SECRET-KEY-")
+	}
+	return nil, cluster.NotFound("backup", "the bucket has no cluster backup").Because("it has no cluster-… directory at that URL").
+		WithHint("if the bucket was just set, wait for its first backup: paas backup storage show\n" +
+			"use the cluster's bucket URL, including its prefix, or restore a file: paas backup restore FILE --data DIR")
+}
+
+// Unreadable explains a failed read of the bucket to users. It returns nil for nil.
+func Unreadable(err error) error {
+	if _, ok := errors.AsType[*cluster.Error](err); ok || err == nil {
+		return err
+	}
+	return cluster.Errorf(cluster.KindUnavailable, "bucket", "the bucket cannot be read").
+		Because("%s", format.Excerpt(strings.ReplaceAll(err.Error(), "\n", "; "), 500)).
+		WithHint("check the URL, key ID and secret; if a file is corrupt, choose an older backup with --backup ID").Wrap(err)
+}
+
+// CheckOriginalStopped refuses to guess between a restored cluster and an original that kept writing data. st is the state
+// of newest. The original may have made no backup of its own state since, so Choose cannot see that.
+func (r Repository) CheckOriginalStopped(ctx context.Context, st *cluster.State, newest Backup, all []Backup) error {
+	var until time.Time
+	for x := range st.Archives() {
+		if x.Inherited == nil || x.Inherited.Volume == "" || x.Successor != "" { // the dates before a successor are wrong
+			continue
+		}
+		pieces, err := r.piecesOf(ctx, x.ID)
+		if err != nil {
+			return Unreadable(err)
+		}
+		if last := pieces.LastUntil(time.Now()); last.After(until) {
+			until = last
+		}
+	}
+	return checkOriginal(all, newest, until)
+}
+
+// piecesOf lists the backups of a volume or database in the same bucket.
+func (r Repository) piecesOf(ctx context.Context, id cluster.ArchiveID) (archive.Pieces, error) {
+	vault, err := archive.NewVault(r.Storage, id, r.Key)
+	if err != nil {
+		return nil, err
+	}
+	return vault.List(ctx)
+}

@@ -1,0 +1,148 @@
+package pipeline
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/api/rest"
+	"paas/cluster"
+	"paas/cluster/effect"
+	"paas/scheduler"
+	"paas/server/control"
+	"paas/server/deploy/datarefs"
+	"paas/server/deploy/diagnosis"
+	"paas/server/deploy/releaseplan"
+	"paas/store/command"
+)
+
+// planRollback returns the preview of a rollback, and the command that carries it out.
+func (s *service) planRollback(
+	ctx context.Context, st *cluster.State, app *cluster.App, in api.Rollback,
+) (*api.Preview, command.Rollback, error) {
+	change := command.Rollback{By: s.By(ctx), App: app.Name, To: in.To, Again: in.Again, SkipReleaseCommand: in.SkipReleaseCommand}
+	old, err := change.Target(st)
+	if err = cmp.Or(err, command.Authorize(st, change)); err != nil {
+		return nil, change, err
+	}
+	relinked, _ := change.Relinked(st, *app)
+	refs, err := datarefs.NewResolver(s.Plane, st, &relinked)
+	if err != nil {
+		return nil, change, err
+	}
+	keep := refs.Kept
+	if in.KeepConfig {
+		keep = refs.KeptConfig
+	}
+	kept, err := keep(old)
+	if err != nil {
+		return nil, change, err
+	}
+	if rest.ActorFrom(ctx).Restriction != "" {
+		kept = keepAdded(app, old, kept)
+	}
+	for _, k := range kept {
+		change.Keep = append(change.Keep, k.Name)
+	}
+	if change.Fix, err = s.fixOf(st, app, in); err != nil {
+		return nil, change, err
+	}
+	next, err := change.Next(st)
+	if err != nil {
+		return nil, change, err
+	}
+	if err := cmp.Or(s.findImage(ctx, app, old), s.config.Databases.CheckRollback(st, change)); err != nil {
+		return nil, change, err
+	}
+	change.To = old.Version
+	p, err := releaseplan.Preview(st, app.Name, change)
+	if err != nil {
+		return nil, change, err
+	}
+	if f := change.Fix; f != nil && f.Settings.Except(old.Declared(f.Type)) != f.Settings {
+		p.Warnings = append(p.Warnings, diagnosis.SourceOverrides)
+	}
+	p.Kept = kept
+	p.Changes = slices.DeleteFunc(p.Changes, func(c api.PlanChange) bool { return c.Subject == "env" && s.keepsValue(app, next, c.Text) })
+	if _, ran := releaseplan.ProcessesOf(st, app.Name, app.Current)[cluster.ProcessRelease]; ran && !in.Again {
+		p.Warnings = append(p.Warnings, api.WarningMigrationsStay)
+	}
+	swapped := func(x *cluster.Deployment) bool { return x.SwapsData && x.From == old.Version }
+	if slices.ContainsFunc(slices.Collect(st.Deployments(app.Name)), swapped) {
+		p.Warnings = append(p.Warnings, api.WarningDataStays)
+	}
+	return p, change, nil
+}
+
+// keepAdded extends kept by the variables that a rollback to old would remove, for which an agent would be refused.
+func keepAdded(app *cluster.App, old *cluster.Release, kept []api.KeptVariable) []api.KeptVariable {
+	for _, d := range cluster.ConfigDifferences(app.Config, old.Config) {
+		if !d.Has && app.Current != 0 && !slices.ContainsFunc(kept, func(k api.KeptVariable) bool { return k.Name == d.Key }) {
+			kept = append(kept, api.KeptVariable{Name: d.Key, Reason: "an agent token removes no variables"})
+		}
+	}
+	return kept
+}
+
+// fixOf returns the changes of a retry, or nil if it has none.
+func (s *service) fixOf(st *cluster.State, app *cluster.App, in api.Rollback) (*command.Fix, error) {
+	if in.Port == 0 && in.MemoryBytes == 0 && in.Config == nil {
+		return nil, nil
+	}
+	if !in.Again {
+		return nil, cluster.Invalid("process", "a rollback cannot change settings").WithHint("to retry a failed release with them, add --again")
+	}
+	config := cmp.Or(in.Config, &api.ChangeConfig{})
+	fix := &command.Fix{Type: cluster.ProcessWeb, Settings: cluster.ManualSettings{Port: in.Port, MemoryBytes: in.MemoryBytes}, Unset: config.Unset}
+	for x := range st.Deployments(app.Name) {
+		if t := diagnosis.FailedType(x); x.Release == in.To && (in.Port == 0 || releaseplan.ProcessesOf(st, app.Name, in.To)[t].Port != 0) {
+			fix.Type = t
+		}
+	}
+	if reasons := scheduler.NeverFits(st, cluster.Process{}.With(fix.Settings)); reasons != nil {
+		return nil, cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node is large enough").Because("%s", strings.Join(reasons, "; "))
+	}
+	var err error
+	fix.Set, err = s.Seal(app.Key(), config.Set)
+	releaseplan.MarkOverrides(st, app, fix.Set)
+	return fix, cmp.Or(releaseplan.CheckConfig(*config), err)
+}
+
+// keepsValue reports whether a release has the present value of a variable. Sealing a value twice gives different bytes.
+func (s *service) keepsValue(app *cluster.App, r *cluster.Release, key string) bool {
+	now, unset := s.Sealer.Open(app.Config[key], control.ConfigPurpose(app.Key(), key))
+	next, removed := s.Sealer.Open(r.Config[key], control.ConfigPurpose(app.Key(), key))
+	return unset == nil && removed == nil && bytes.Equal(now, next)
+}
+
+func (s *service) Rollback(ctx context.Context, name cluster.AppName, in api.Rollback) (*api.DeployResult, error) {
+	if in.MoveData {
+		ctx = control.WithConsent(ctx, effect.Any)
+	}
+	res, err := s.Change(ctx, name, "a rollback", func(st *cluster.State, app *cluster.App) (command.Command, error) {
+		_, change, err := s.planRollback(ctx, st, app, in)
+		in.To = change.To
+		return change, err
+	})
+	again := map[bool]string{true: " --again"}[in.Again] + map[bool]string{true: " --keep-config"}[in.KeepConfig] +
+		map[bool]string{true: " --skip-release-command"}[in.SkipReleaseCommand]
+	return res, effect.ConfirmWith(err, fmt.Sprintf("paas rollback %s -a %s --confirm %[2]s", in.To, name)+again)
+}
+
+// findImage refuses a rollback to a release whose image no server has, as after a restore. The rollout would fail
+// later.
+func (s *service) findImage(ctx context.Context, app *cluster.App, rel *cluster.Release) error {
+	if rel.Image.Repository == "" || cluster.KindOf(s.EnsureImage(ctx, rel.Image)) != cluster.KindNotFound {
+		return nil // an unreachable server may have it
+	}
+	hint := "deploy its source again: paas deploy -a " + string(app.Name)
+	if rel.Commit != "" {
+		hint = fmt.Sprintf("rebuild it from its commit: git push --force paas %.12s:%s", rel.Commit, cmp.Or(app.DeployBranch, "main"))
+	}
+	return cluster.Conflict("image_lost", "cannot roll back to %s of app %s", rel.Version, app.Name).
+		Because("no server has its image: backups include only the images of current releases").WithHint(hint)
+}

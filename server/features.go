@@ -1,0 +1,201 @@
+package server
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"paas/api"
+	"paas/api/mesh"
+	"paas/cluster"
+	"paas/identity"
+	"paas/server/apps"
+	"paas/server/apps/autoscale"
+	"paas/server/apps/children"
+	"paas/server/apps/runs"
+	"paas/server/auth"
+	"paas/server/control"
+	"paas/server/control/settings"
+	"paas/server/data/archive"
+	"paas/server/data/databases"
+	"paas/server/deploy"
+	"paas/server/deploy/datarefs"
+	"paas/server/deploy/pipeline"
+	"paas/server/deploy/registries"
+	"paas/server/fleet"
+	"paas/server/fleet/nodecheck"
+	"paas/server/fleet/upgrade"
+	"paas/server/git/githost"
+	"paas/server/network/certs"
+	"paas/server/observe"
+	"paas/server/observe/alerts"
+	"paas/server/readiness/checklist"
+	"paas/server/readiness/redundancy"
+)
+
+// assemble builds the features and connects them.
+func (s *Server) assemble(c Config, began time.Time) error {
+	p := s.Plane
+	if err := s.assembleBase(c); err != nil {
+		return err
+	}
+	domains, sessions, err := s.assembleNodes(c)
+	if err != nil {
+		return err
+	}
+	var temporary *children.Manager // it needs the databases, which need the deployer
+	testApp := func(ctx context.Context, parent *cluster.App, build cluster.BuildID, services []string) (*cluster.App, error) {
+		return temporary.TestApp(ctx, parent, build, services)
+	}
+	pool, sources := s.assembleBuilds(c)
+	deployer := deploy.New(p, deploy.Config{TestApp: testApp, Images: s.images, Fleet: s.fleet, Peers: s.peers, Node: sessions.Node,
+		LogDir: s.layout.builds(), TempDir: s.layout.tmp(), LogWriter: s.observer.LogWriter, Rehearse: s.rehearse,
+		Pool: pool, Sources: sources})
+	s.git, err = githost.New(p, githost.Config{Deployer: deployer, Peers: s.peers, ApplyPush: s.applyPush,
+		Dir: s.layout.git(), HookDir: s.layout.hooks(), TempDir: s.layout.tmp(), Socket: s.layout.socket(), Listen: c.listen})
+	if err != nil {
+		return err
+	}
+	passwords := identity.NewPasswords()
+	s.auth = auth.New(p, auth.Config{Passwords: passwords})
+	runner := runs.New(p, runs.Config{Assigner: s.fleet.Assigner(), OneOffs: s.fleet.OneOffs(), Node: sessions.Node})
+	s.assembleData(c, deployer, sessions)
+	temporary = children.New(p, s.data)
+	manager := apps.New(p, apps.Config{Deployer: deployer, Builds: pool, Git: s.git, Databases: s.data, Fleet: s.fleet, Runs: runner,
+		Passwords: passwords, Node: sessions.Node, Metrics: s.observer.Metrics().Metrics})
+	s.upgrades = upgrade.New(p, upgrade.Config{Dir: s.layout.upgrade(), Keys: c.ReleaseKeys, Peers: s.peers,
+		Order: sessions.Upgrade, WriteBackup: s.trust.writeStateBackup})
+	s.leader = &leader{Plane: p, trust: s.trust, layout: s.layout, deployer: deployer, fleet: s.fleet, began: began}
+	code := pipeline.Pipeline{Deployer: deployer}
+	delivery, checkout, err := s.assembleDelivery(c, code, temporary)
+	if err != nil {
+		return err
+	}
+	return s.mount(c, sessions, s.join(append([]control.Part{
+		s.clusterPart(s.data.Backups()),
+		s.settings.Part(),
+		s.fleet.Part(),
+		nodecheck.New(p, nodecheck.Config{CheckHost: sessions.CheckHost}).Part(),
+		s.auth.Part(),
+		domains.Part(),
+		checklist.New(p, checklist.Config{Uncertified: domains.Uncertified}).Part(),
+		redundancy.New(p, redundancy.Config{Backups: s.data.Backups()}).Part(),
+		s.git.Part(), pool.Part(), sources.Part(), deployer.Part(),
+		s.assembleRehearsals(deployer, sessions),
+		code.Part(pipeline.Config{Databases: s.data, Apps: apps.Decider{Plane: p}, Checkout: checkout, Actor: auth.ActorOf}),
+		registries.New(p, registries.Config{Check: s.images.CheckLogin, Lookup: c.asker.Lookup}).Part(),
+		manager.Part(),
+		s.diskPart(func(full *cluster.Error) { deployer.StopBuilds(full); pool.FailLocal(full) }, manager.Trim),
+		s.observer.Part(),
+		alerts.New(p, s.observer.Metrics(), s.peers).Part(),
+		autoscale.New(p, s.fleet.Loads(), s.observer.Metrics()).Part(),
+		runner.Part(),
+		s.data.Part(),
+		s.upgrades.Part(),
+	}, delivery...)...))
+}
+
+// assembleData builds the databases, volumes and their backups.
+func (s *Server) assembleData(c Config, deployer *deploy.Deployer, sessions *mesh.SessionServer) {
+	s.data = databases.New(s.Plane, databases.Config{Deployer: deployer, Sessions: sessions, Peers: s.peers,
+		OneOffs: s.fleet.OneOffs(), Volumes: s.fleet.Volumes(), Spaces: s.fleet.Spaces().Of, ServerName: c.Name, Dial: c.dial,
+		Backups: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})
+}
+
+// assembleBase builds the parts on which the other features depend.
+func (s *Server) assembleBase(c Config) error {
+	s.Databases = datarefs.Databases(s.Plane)
+	s.peers = control.NewPeering(s.book, s.dialer, mesh.NewHandover(s.listener.Addr()), s.Log)
+	s.settings = settings.New(s.Plane, s.peers)
+	s.joins = &joinService{Plane: s.Plane, authority: s.trust.authority, alone: c.Alone, dial: c.dial}
+	return s.openImages(c)
+}
+
+// assembleNodes builds the features that the sessions of agents talk to.
+func (s *Server) assembleNodes(c Config) (domains *certs.Manager, sessions *mesh.SessionServer, err error) {
+	stores, err := c.stores(s.layout)
+	if err != nil {
+		return nil, nil, err
+	}
+	s.observer, err = observe.New(s.Plane, observe.Config{Peers: s.peers, Stores: stores, Dir: s.layout.telemetry(),
+		Node: func(id cluster.NodeID) (mesh.NodeCalls, error) { return sessions.Node(id) }})
+	if err != nil {
+		return nil, nil, err
+	}
+	s.fleet = fleet.New(s.Plane, fleet.Config{Welcome: s.settings.Welcome, Samples: s.observer.AddSamples})
+	domains = certs.New(s.Plane, certs.Config{Asker: c.asker, HTTPSPort: c.PublicHTTPS,
+		Edge: s.trust.edge, Routes: s.fleet.Assigner().Routes})
+	sessions = mesh.NewSessionServer(mesh.SessionServerConfig{
+		Events: s.fleet, Calls: domains.RouterCalls(), Sign: s.joins.renew, PlanRestart: s.fleet.PlanRestart,
+		Nodes: func() int { return s.Store.State().NodeCount() }, Welcome: s.settings.FollowWelcome, Logger: c.Logger,
+	})
+	return domains, sessions, nil
+}
+
+// clusterPart returns this package's own features: membership, status and backups of the state.
+func (s *Server) clusterPart(data *databases.Backups) control.Part {
+	backups := &saver{Plane: s.Plane, images: s.images, git: s.git, trust: s.trust, layout: s.layout}
+	return control.Part{
+		Leading: []control.Loop{
+			{Name: "servers", Run: (&members{s.Plane, s.peers}).Run},
+			{Name: "backups of the state", Run: (&stateBackups{backups, data}).Run},
+		},
+		Always: []control.Loop{{Name: "base domain", Run: func(ctx context.Context) error { return s.WatchDomain(ctx, s.cfg.asker.Resolve) }}},
+		Routes: []control.PeerRoute{control.ServerRoute("GET /trust", s.serveTrust), control.ServerRoute("GET /position", s.ServePosition)},
+		API: func(all *api.Services) {
+			all.Joins = s.joins
+			all.Cluster = &clusterService{Plane: s.Plane, fleet: s.fleet, saver: backups, cfg: s.cfg}
+		},
+	}
+}
+
+// join registers the loops, routes and metrics of the parts in their order, and returns their API services.
+func (s *Server) join(parts ...control.Part) (services api.Services) {
+	for _, p := range parts {
+		s.leader.loops = append(s.leader.loops, p.Leading...)
+		s.always = append(s.always, p.Always...)
+		for _, r := range p.Routes {
+			s.peers.AddRoute(r)
+		}
+		if p.API != nil {
+			p.API(&services)
+		}
+		if p.Metrics != nil {
+			s.observer.AddSource(p.Metrics)
+		}
+	}
+	return services
+}
+
+// mount puts the API and the dashboard behind the listener.
+func (s *Server) mount(c Config, sessions *mesh.SessionServer, services api.Services) error {
+	handler, routes, err := api.NewHandler(api.HandlerConfig{
+		Services: services, Authenticate: s.auth.Authenticate, Called: s.CurrentName, Servers: s.ServerAddresses,
+		Git: s.git, Prometheus: s.observer.Metrics(), Exposition: s.observer.Exposition(),
+		Version: c.Version, Logger: c.Logger,
+	})
+	if err != nil {
+		return err
+	}
+	web := mesh.NewHandover(s.listener.Addr())
+	pages, err := newDashboard(c, s.Log, s.trust.settings.ID, routes, web)
+	if err != nil {
+		return err
+	}
+	s.front = &front{
+		Plane: s.Plane, book: s.book, listener: s.listener, web: web, node: s.node.Load,
+		sessions: sessions, dialer: s.dialer, peers: s.peers, raft: s.raft, log: s.Log,
+		handler: api.WithDashboard(pages, observe.ResolveSelf(s.Self, newForwarder(s.Plane, s.book, handler, s.dialer, s.Log))),
+	}
+	return nil
+}
+
+// AddLogs stores a batch of log lines from this server's own agent.
+func (s *Server) AddLogs(ctx context.Context, lines []byte) error {
+	return s.observer.AddLogs(ctx, lines)
+}
+
+// OpenArchive opens the archive of an upgrade for this server's own agent.
+func (s *Server) OpenArchive(sha256 string) (io.ReadCloser, error) {
+	return s.upgrades.OpenArchive(sha256)
+}

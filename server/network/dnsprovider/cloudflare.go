@@ -1,0 +1,74 @@
+package dnsprovider
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	libcloudflare "github.com/libdns/cloudflare"
+	"github.com/libdns/libdns"
+
+	"paas/cluster"
+)
+
+const cloudflareAPI = "https://api.cloudflare.com/client/v4"
+
+// cloudflare changes records with libdns' provider. It finds zones itself, because that provider lists only the first
+// page of them.
+type cloudflare struct {
+	apiClient
+	records *libcloudflare.Provider
+}
+
+func newCloudflare(api apiClient, token cluster.Redacted) cloudflare {
+	c := cloudflare{apiClient: api}
+	c.records = &libcloudflare.Provider{APIToken: token.Reveal(), HTTPClient: c}
+	return c
+}
+
+// Do sends the requests of libdns through the apiClient, for its guard, limits and retries.
+func (c cloudflare) Do(r *http.Request) (*http.Response, error) {
+	var body []byte
+	if r.Body != nil {
+		defer r.Body.Close()
+		var err error
+		if body, err = io.ReadAll(r.Body); err != nil {
+			return nil, err
+		}
+	}
+	answer, err := c.send(r.Context(), r.Method, strings.TrimPrefix(r.URL.String(), cloudflareAPI), "application/json", body)
+	if err != nil {
+		return nil, err
+	}
+	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(bytes.NewReader(answer))}, nil
+}
+
+func (c cloudflare) Zone(ctx context.Context, name string) (string, error) {
+	return findZone(name, func(zone string) (bool, error) {
+		var found struct{ Result []struct{} }
+		err := c.call(ctx, http.MethodGet, "/zones?name="+url.QueryEscape(zone), nil, &found)
+		return len(found.Result) > 0, err
+	})
+}
+
+func libdnsRecords(zone string, r Record) []libdns.Record {
+	return []libdns.Record{libdns.TXT{Name: relativeName(r.Name, zone), TTL: ttl * time.Second, Text: r.Value}}
+}
+
+func (c cloudflare) Add(ctx context.Context, zone string, r Record) (Progress, error) {
+	_, err := c.records.AppendRecords(ctx, zone, libdnsRecords(zone, r))
+	return nil, err
+}
+
+func (c cloudflare) Remove(ctx context.Context, zone string, r Record) error {
+	removed, err := c.records.DeleteRecords(ctx, zone, libdnsRecords(zone, r))
+	if err == nil && len(removed) == 0 { // libdns drops the error of its search
+		return errors.New("the provider did not list the record " + r.Name + ", so it was not removed")
+	}
+	return err
+}

@@ -1,0 +1,4 @@
+// Package dnsprovider adds and removes TXT records at DNS providers, for ACME dns-01 challenges. Every request passes the
+// guard of package outgoing. That rules out lego, which finds zones with its own resolver, and libdns' provider for
+// Route 53, which takes no HTTP client; they would also add 4.4 MB and 3.0 MB to the binary.
+package dnsprovider

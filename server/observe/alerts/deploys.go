@@ -1,0 +1,123 @@
+package alerts
+
+import (
+	"slices"
+	"time"
+
+	"paas/cluster"
+	"paas/cluster/metric"
+	"paas/scheduler"
+	"paas/server/control/appcache"
+	"paas/server/observe/notify"
+)
+
+// maxDeploysPerMessage limits a message; further deployments follow in the next one.
+const maxDeploysPerMessage = 5
+
+// deploySource returns the source of the metric of the rule deploy-failed. It is not safe for concurrent use.
+func deploySource() func(*cluster.State) []metric.SampleSet {
+	cache := appcache.New(deploySample)
+	return func(st *cluster.State) []metric.SampleSet { return slices.Collect(cache.Values(st)) }
+}
+
+func deploySample(st *cluster.State, app *cluster.App) (set metric.SampleSet, ok bool) {
+	if st.Temporary(app) || app.Service != nil || app.Destroying {
+		return set, false
+	}
+	set.Labels = []string{"app", string(app.Name)}
+	set.Add(metric.AppDeployFailed, metric.BoolValue(deployFailed(st, app.Name)))
+	return set, true
+}
+
+// deployFailed reports whether a build or a deployment has failed since the last successful deployment.
+func deployFailed(st *cluster.State, app cluster.AppName) bool {
+	var succeeded time.Time
+	failed := false
+	for d := range st.Deployments(app) {
+		switch d.State {
+		case cluster.DeploymentSucceeded:
+			succeeded, failed = d.FinishedAt, false
+		case cluster.DeploymentFailed:
+			failed = true
+		}
+	}
+	if a, err := st.App(app); err == nil && a.Source != nil && a.Source.Last != nil {
+		last := a.Source.Last // it may have failed before its build
+		failed = failed || last.State == cluster.CommitFailed && last.Build == "" && !last.At.Before(succeeded)
+	}
+	for b := range st.Builds(app) {
+		failed = failed || b.State == cluster.BuildFailed && !b.FinishedAt.Before(succeeded)
+	}
+	return failed
+}
+
+// pendingDeploys returns the oldest successful deployments that t has yet to receive.
+func pendingDeploys(st *cluster.State, t *cluster.AlertTarget, now time.Time) (all []notify.Deploy) {
+	if !t.Deploys {
+		return nil
+	}
+	for e := range st.EventsSince(t.DeploysNotified) {
+		if e.Action != "deployment.succeeded" {
+			continue
+		}
+		if len(all) >= maxDeploysPerMessage && e.Index > all[len(all)-1].Index { // one plan may end several
+			break
+		}
+		app, err := st.App(st.CurrentName(e.App))
+		if err != nil || st.Temporary(app) || app.Service != nil || e.At.Before(app.CreatedAt) {
+			continue
+		}
+		problem, known := problemOf(st, app.Name, e.Target, now)
+		if !known { // a target receives all deployments of an index together
+			return slices.DeleteFunc(all, func(d notify.Deploy) bool { return d.Index == e.Index })
+		}
+		for r := range st.Releases(app.Name) {
+			if r.Version.String() == e.Target {
+				all = append(all, notify.Deploy{Index: e.Index, App: app.Name, Release: r.Version,
+					Description: r.Description, Commit: r.Commit, By: r.CreatedBy, At: e.At, Problem: problem})
+			}
+		}
+	}
+	return all
+}
+
+// problemOf returns the Problem of a release's deployment. It is not known while the first request may be in progress.
+func problemOf(st *cluster.State, app cluster.AppName, release string, now time.Time) (problem string, known bool) {
+	for d := range st.Deployments(app) {
+		if d.From == 0 && d.Release.String() == release {
+			return d.Problem, d.Problem != "" || now.Sub(d.FinishedAt).Abs() >= cluster.FirstRequestTime
+		}
+	}
+	return "", true
+}
+
+// withDeployTargets adds an empty notification for each further target that has pending deployments.
+func withDeployTargets(st *cluster.State, all []scheduler.Notification, now time.Time) []scheduler.Notification {
+	for t := range st.AlertTargets() {
+		listed := slices.ContainsFunc(all, func(n scheduler.Notification) bool { return n.Target.Name == t.Name })
+		if !listed && len(pendingDeploys(st, t, now)) > 0 {
+			all = append(all, scheduler.Notification{Target: t})
+		}
+	}
+	return all
+}
+
+// withoutChildApps removes the conditions of review apps and test runs from the result of a built-in rule. Rules look
+// back, so it also removes those of destroyed apps, except for volumes, which outlive an app.
+func withoutChildApps(st *cluster.State, rule cluster.AlertName, all []scheduler.Condition) []scheduler.Condition {
+	if own, ok := st.OwnAlertRule(rule); ok && own.Query != "" {
+		return all
+	}
+	return slices.DeleteFunc(all, func(c scheduler.Condition) bool {
+		if name := c.Labels["app"]; name != "" {
+			app, err := st.App(cluster.AppName(name))
+			return err == nil && st.Temporary(app) || err != nil && c.Labels["volume"] == ""
+		}
+		for app := range st.Apps() {
+			if st.Temporary(app) && c.Labels["host"] == string(st.Settings().Host(app.Name)) {
+				return true
+			}
+		}
+		return false
+	})
+}
