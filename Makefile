@@ -55,13 +55,13 @@ help: ## list these targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' Makefile
 
 # The tests of these packages run whole servers, the whole CLI or a browser, so "make test" omits them.
-INTEGRATION = paas/server|paas/cli|paas/scripts/dashboard
+INTEGRATION = paas/server|paas/cli|paas/test/dashboard
 WITH_TESTS = go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}'
 
 test: build ## the unit and architecture tests, and a push, request and rollback on Docker
 	@scripts/host docker
 	@packages=$$($(WITH_TESTS) $(UNIT)) && $(GO_TEST) $$(echo "$$packages" | grep -Evx '$(INTEGRATION)')
-	@PAAS_BINARY=$(CURDIR)/bin/paas go test -tags smoke -count=1 ./scripts/e2e
+	@PAAS_BINARY=$(CURDIR)/bin/paas go test -tags smoke -count=1 ./test/e2e
 	@echo 'Passed. Skipped, and part of "make test-full":'
 	@echo '  vet, staticcheck and type checks; the integration tests in ./server and ./cli, with the model test;'
 	@echo '  certificates from an ACME server; the simulation; the dashboard in a browser; other Docker and end-to-end tests'
@@ -103,7 +103,7 @@ model: ## random operations of users in fake time, and which pairs of them met; 
 
 SINCE ?= HEAD
 quick: ## the architecture's rules, and the tests of packages that changed since the commit SINCE
-	$(GO_TEST) . $$(scripts/changed $(SINCE))
+	$(GO_TEST) ./test/architecture $$(scripts/changed $(SINCE))
 
 env: ## shell commands that make a plain "go test" share the build cache: eval "$(make -s env)"
 	@echo "export CGO_ENABLED=0 GOFLAGS='$$GOFLAGS'"
@@ -126,37 +126,37 @@ acme: ## certificates from a real ACME server (Pebble, a Go module) on loopback
 	$(FEWER_GCS) go test -tags acme -timeout 10m -run 'ACME|AnyRouter' ./router ./server
 
 interop: ## alerts, DNS updates, drains and buckets against real Alertmanager, Postfix, BIND, rsyslog, Prometheus and MinIO; needs root and micromamba
-	dir=$$(scripts/host interop) && PAAS_INTEROP_DIR=$$dir go test -tags interop -count=1 -timeout 10m ./scripts/interop
+	dir=$$(scripts/host interop) && PAAS_INTEROP_DIR=$$dir go test -tags interop -count=1 -timeout 10m ./test/interop
 
 # TELLING are the apps of "make languages" that show most in little time.
 TELLING = npm_workspaces|postinstall_reads_the_app|pnpm_workspaces|build_sees_the_config|vite,_react|own_build|no_packages|workspace
 
 docker-test: ## tests of the edges, on the real engine
 	go test -tags docker -timeout 20m -run Docker ./agent ./builder
-	go test -tags docker -timeout 20m -run 'Docker(Node|FrontEnds|Python|Go)/($(TELLING))$$|DockerImagesMatch' ./scripts/languages
+	go test -tags docker -timeout 20m -run 'Docker(Node|FrontEnds|Python|Go)/($(TELLING))$$|DockerImagesMatch' ./test/languages
 	go test -tags docker -timeout 20m -p 1 -run Docker ./cli ./builder/cgroup ./agent/engine # alone: the limits of builds and the firewalls hold for the whole engine
 
 languages: build ## apps of every language that paas writes Dockerfiles for, on base images of Debian's and conda-forge's packages; needs micromamba, takes long
 	@scripts/images all languages postgres postgres18 valkey valkey9 mariadb mysql mongodb
-	PAAS_LANGUAGES_TABLE=1 PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker -count=1 -timeout 90m -v ./scripts/languages
+	PAAS_LANGUAGES_TABLE=1 PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker -count=1 -timeout 90m -v ./test/languages
 	go test -tags docker -count=1 -run Docker ./builder/recipe
 
 generators: build ## apps of the frameworks' own generators, deployed with git push; needs micromamba, takes long
 	@scripts/images all postgres newnode django ruby
-	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker,generators -count=1 -timeout 60m -run Generators -v ./scripts/languages
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker,generators -count=1 -timeout 60m -run Generators -v ./test/languages
 
 e2e: build ## the whole life of apps, through the command line
 	@$(if $(findstring TestMCP,$(SKIP)),true,scripts/host mcp)
-	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e -count=1 -parallel $(AT_ONCE) -timeout 25m -skip '$(SKIP)' ./scripts/e2e
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e -count=1 -parallel $(AT_ONCE) -timeout 25m -skip '$(SKIP)' ./test/e2e
 
-DELIVERY ?= $(shell sed -n 's/^func \(Test[A-Za-z]*\).*/\1/p' scripts/e2e/*_delivery_test.go | paste -sd'|')
+DELIVERY ?= $(shell sed -n 's/^func \(Test[A-Za-z]*\).*/\1/p' test/e2e/*_delivery_test.go | paste -sd'|')
 delivery: build ## Git sources, review apps, tests and promotion against real Gitea, with two benchmarks; needs micromamba
 	@scripts/images busybox node postgres
 	gitea=$$(scripts/host gitea) && PAAS_GITEA=$$gitea PAAS_BINARY=$(CURDIR)/bin/paas \
-	  go test -tags e2e,delivery -count=1 -parallel 1 -timeout 40m -run "$(DELIVERY)" -v ./scripts/e2e
+	  go test -tags e2e,delivery -count=1 -parallel 1 -timeout 40m -run "$(DELIVERY)" -v ./test/e2e
 	PAAS_GITEA=$$(scripts/host gitea) go test -tags delivery -count=1 -run Delivery ./server ./server/git/sources
 
-IAC_TEST = PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,iac -count=1 -timeout 60m -v ./scripts/e2e -run
+IAC_TEST = PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,iac -count=1 -timeout 60m -v ./test/e2e -run
 PROVIDER ?= $(CURDIR)/bin/terraform-provider-paas
 terraform: build ## the Terraform provider with real OpenTofu; PROVIDER=ARCHIVE tests that of a release; needs root and micromamba
 	@scripts/images busybox valkey postgres
@@ -175,15 +175,15 @@ templates: build ## the templates whose software Debian, conda-forge, npm or Go 
 	$(IAC_TEST) TestTemplates
 
 dashboard-test: ## the pages of a made-up cluster, in a browser
-	$(FEWER_GCS) go test -tags e2e -count=1 -timeout 10m ./scripts/dashboard
+	$(FEWER_GCS) go test -tags e2e -count=1 -timeout 10m ./test/dashboard
 
 screenshots: ## every page of the dashboard by day, by night and on a phone, in bin/screenshots
 	@scripts/host browser
-	go run ./scripts/dashboard -listen 127.0.0.1:0 -shots bin/screenshots
+	go run ./test/dashboard -listen 127.0.0.1:0 -shots bin/screenshots
 
 readme-pictures: ## the pictures in the README, docs/dashboard-*.webp
 	@scripts/host browser
-	go run ./scripts/dashboard -listen 127.0.0.1:0 -readme -shots docs
+	go run ./test/dashboard -listen 127.0.0.1:0 -readme -shots docs
 
 faults: build ## long drills: load, crashes, partitions, full disks; DRILLS=PATTERN selects some, JOBS=2 runs two at a time
 	@scripts/host faults
@@ -198,7 +198,7 @@ vm: build ## paas as systemd's service in a virtual machine: limits of builds, k
 vagrant-test: build ## the cluster of the Vagrantfile, with one machine powered off
 	scripts/vagrant-test
 
-TSC = scripts/dashboard/node_modules/.bin/tsc
+TSC = test/dashboard/node_modules/.bin/tsc
 NICE_GO = $(FEWER_GCS) nice -n 19 go
 check: ## formatting, vet with staticcheck, and the types for all TARGETS; the architecture's rules are tests of the root package
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo 'not formatted:'; gofmt -l $$(git ls-files '*.go'); exit 1; }
@@ -207,7 +207,7 @@ check: ## formatting, vet with staticcheck, and the types for all TARGETS; the a
 	$(NICE_GO) vet -C scripts/staticcheck -vettool=../../bin/staticcheck .
 	$(NICE_GO) test -C scripts/staticcheck -count=1 .
 	$(NICE_GO) run ./scripts/crosscheck $(filter-out linux/amd64,$(TARGETS))
-	@if [ -x $(TSC) ]; then $(TSC) -p scripts/dashboard; else echo 'types in the dashboard'"'"'s scripts are not checked: make test-full installs what that needs'; fi
+	@if [ -x $(TSC) ]; then $(TSC) -p test/dashboard; else echo 'types in the dashboard'"'"'s scripts are not checked: make test-full installs what that needs'; fi
 
 FUZZTIME ?= 20s
 fuzz: ## every fuzz target in turn, each for FUZZTIME
@@ -218,11 +218,11 @@ fuzz: ## every fuzz target in turn, each for FUZZTIME
 
 bench-telemetry: build ## what measurements and logs cost, and how long searches take; then hours of 100 hosts, which takes long
 	go test -run '^$$' -bench . -benchtime 5x ./telemetry/stores
-	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 90m -run BenchTelemetry -v ./scripts/e2e
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 90m -run BenchTelemetry -v ./test/e2e
 
 bench-dashboard: ## how long pages of 50 nodes and 1,000 replicas take to show: first loaded, after a click, after a change
 	@scripts/host browser
-	go test -tags e2e -run '^$$' -bench . -benchtime 40x ./scripts/dashboard
+	go test -tags e2e -run '^$$' -bench . -benchtime 40x ./test/dashboard
 
 docs: ## regenerate the references in docs: commands, paas.toml and its JSON Schema, metrics, error codes; and llms.txt
 	UPDATE=1 go test ./cli -count=1 -run TestReferencesAreCurrent
@@ -235,36 +235,36 @@ soak: ## half an hour of all kinds of requests to the router, with the race dete
 
 bench-router: ## the router beside HAProxy, nginx and Caddy, in front of the same replicas
 	@scripts/host peers
-	go run ./scripts/peers
+	go run ./test/peers
 	go test -run xxx -bench . -benchtime 2s ./router/...
 	go test -run xxx -bench Tunnel -benchtime 2s ./agent/tunnel
 
 bench-deploy: build ## what people wait for and what an idle host costs, beside the same by hand
 	go test -run xxx -bench 'Propose|Raw' -benchtime 2s ./store
-	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 20m -run BenchDeploy -v ./scripts/e2e
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 20m -run BenchDeploy -v ./test/e2e
 
 bench-build: build ## builds beside docker build and the languages' own tools; needs micromamba
 	@scripts/images all newnode pytools
-	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker,bench -count=1 -timeout 20m -run BenchBuild -v ./scripts/languages
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker,bench -count=1 -timeout 20m -run BenchBuild -v ./test/languages
 
 BACKUPS ?= .
 bench-backup: build ## backups and restores of volumes beside restic, and a week of Postgres; BACKUPS=Volumes/3GB selects one; needs root and restic
 	@scripts/images postgres
-	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 40m -run 'BenchBackup$(BACKUPS)' -v ./scripts/e2e
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 40m -run 'BenchBackup$(BACKUPS)' -v ./test/e2e
 
 APPS ?= .
 bench-push: build ## git push to live for Node and Python, beside docker build and run; APPS=PATTERN selects some; needs micromamba
 	@scripts/images node python flask
-	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 20m -run 'BenchPush/($(APPS))' -v ./scripts/e2e
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 20m -run 'BenchPush/($(APPS))' -v ./test/e2e
 
 bench-many: build ## the part of bench-deploy with 100 static sites on a small host
-	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 20m -run BenchDeployMany -v ./scripts/e2e
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 20m -run BenchDeployMany -v ./test/e2e
 
 bench-cluster: build ## replicas on several hosts, an update, the loss of a host and of the leader, beside bare engines
-	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 40m -run BenchCluster -v ./scripts/e2e
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 40m -run BenchCluster -v ./test/e2e
 
 bench-load: build ## how replicas follow ten times the load, through the router; draws docs/autoscaling.svg
-	cd scripts/load && go run . -paas $(CURDIR)/bin/paas -chart $(CURDIR)/docs/autoscaling.svg
+	cd test/load && go run . -paas $(CURDIR)/bin/paas -chart $(CURDIR)/docs/autoscaling.svg
 
 bench-store: ## proposals, snapshots and the log of the store
 	go test -run xxx -bench . -benchtime 2s ./store/...
@@ -281,4 +281,4 @@ bench-scale: build ## the control plane with 1,000 and 5,000 nodes, then one hos
 	$(SCALE_BENCH) -benchtime 100x ./router
 	$(SCALE_BENCH) -benchtime 5x ./server/fleet ./server/apps ./server/deploy ./server/readiness/whatif
 	$(SCALE_BENCH) -benchtime 1x ./server ./server/observe ./server/observe/logdrain ./telemetry/stores
-	PAAS_BINARY=$(CURDIR)/bin/paas $(SCALE_BENCH) -benchtime 1x -tags e2e,bench ./scripts/e2e
+	PAAS_BINARY=$(CURDIR)/bin/paas $(SCALE_BENCH) -benchtime 1x -tags e2e,bench ./test/e2e

@@ -5,7 +5,7 @@ import (
 	"os"
 
 	"paas/cli"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 func main() {

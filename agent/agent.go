@@ -30,8 +30,8 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/wait"
 	"paas/router"
-	"paas/wait"
 )
 
 // resumable is with how many hosts a handshake may be shortened: a third of its time

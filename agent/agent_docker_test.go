@@ -17,7 +17,7 @@ import (
 	"paas/agent/engine/enginetest"
 	"paas/cluster"
 	"paas/identity/identitytest"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 // TestDockerAgentServesWithoutServers is the whole node: a server assigns two

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/nftables"
 
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 // TestDockerFirewallHoldsForBuildsWhereNoAppsRun: a server without apps builds images all

@@ -10,7 +10,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/identity/identitytest"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // TestAServerAnswersACall lets two hosts find each other with nothing but a call.

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // ClaimedError says that another process works for the cluster on this host.

@@ -10,7 +10,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // TestOneClaimPerCluster: whoever comes second is told who has it, others'

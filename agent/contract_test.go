@@ -13,7 +13,7 @@ import (
 	"paas/agent/engine/enginetest"
 	"paas/agent/logs"
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 // contract is what the agent relies on. The fake keeps it as a real engine does.

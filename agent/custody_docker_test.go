@@ -14,7 +14,7 @@ import (
 	"paas/agent/logs"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 func (h *host) require(err error) {

@@ -27,7 +27,7 @@ import (
 	"paas/agent/replica"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 // host is a node on the real engine with a cluster of its own, purged at the end.

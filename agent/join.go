@@ -11,9 +11,9 @@ import (
 	"sync/atomic"
 
 	"paas/api"
-	"paas/atomicfile"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/atomicfile"
 )
 
 // What a host that joined as an agent has in its data directory, beside what the

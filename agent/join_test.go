@@ -12,7 +12,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 // keepMembership writes what Join leaves behind.

@@ -16,7 +16,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/identity/identitytest"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // listenAsHost runs a port between hosts until the test ends, and returns its address.

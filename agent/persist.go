@@ -24,7 +24,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // memory is what the agent must know without any server: what it was last told,

@@ -20,7 +20,7 @@ import (
 	"paas/agent/images"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // mustOpenMemory opens the agent's database in dir. The caller closes it.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/scripts/released"
+	"paas/test/released"
 )
 
 // TestReleasedAgentMemoryOpens reads the agent's state as each release wrote it.

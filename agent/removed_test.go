@@ -13,8 +13,8 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 )
 
 // TestAnotherServerIsAskedInTime: also if the next one does not answer either, half a lease is left.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"paas/identity"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // renewCheck is how often the clock is compared with the certificate's: timers stand

@@ -10,7 +10,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

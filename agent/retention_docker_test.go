@@ -23,7 +23,7 @@ import (
 	"paas/agent/engine/enginetest"
 	"paas/agent/images"
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 // publish puts an image with a shell and the label of a cluster into a registry, in

@@ -15,7 +15,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

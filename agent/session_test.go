@@ -19,8 +19,8 @@ import (
 	"paas/cluster/routeset"
 	"paas/identity"
 	"paas/identity/identitytest"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 )
 
 // control is a server as agents see one: the real session over real TLS.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"paas/identity"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // A host whose disk takes nothing has been let in and cannot say so. It repeats the

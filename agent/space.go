@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // spaceEvery is how often file systems are measured: that costs microseconds,

@@ -18,7 +18,7 @@ import (
 	"paas/agent/engine/enginetest"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 // screen is the caller's end of a terminal.

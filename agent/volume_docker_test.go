@@ -19,7 +19,7 @@ import (
 	"paas/agent/logs"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 // keeper is a replica that counts its starts in its volume, and says how often.

@@ -16,7 +16,7 @@ import (
 	"paas/api/paging"
 	"paas/api/rest"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // EventService shows who changed what.

@@ -17,7 +17,7 @@ import (
 	"paas/api/mesh"
 	"paas/api/rest"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // fake is an apitest.Fake without a dataset, so it accepts any input except a wrong password or join token. Tests

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")

@@ -13,7 +13,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/identity"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // JoinService lets hosts into the cluster.

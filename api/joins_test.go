@@ -9,7 +9,7 @@ import (
 	. "paas/api"
 	"paas/api/mesh"
 	"paas/api/rest"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 // Whatever address a server was reached at, it is known by its certificate: what it is

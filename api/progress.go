@@ -10,7 +10,7 @@ import (
 
 	"paas/api/rest"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // watchRetryTimeout limits how long watch reconnects without receiving an event.

@@ -9,7 +9,7 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/cluster/logline"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // CodeBuildContinues is the error code of a request that has ended with its leader, while its build still runs.

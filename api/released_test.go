@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // schema is a part of an OpenAPI document.

@@ -22,7 +22,7 @@ import (
 	"paas/api/mesh"
 	"paas/api/rest"
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 func TestDeployStreamsProgressWhileItHappens(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"paas/api/mesh"
 	"paas/api/rest"
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 // console is a caller's terminal in memory: input from in, output to out.

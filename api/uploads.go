@@ -9,7 +9,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"paas/api/rest"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // uploadLinger is how long an HTTP/1.1 connection stays open after the refusal of an unfinished upload. Closing it with

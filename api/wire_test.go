@@ -20,7 +20,7 @@ import (
 	"paas/api/mesh"
 	"paas/api/rest"
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 func TestErrorsCrossTheWireWhole(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/distribution/reference"
 
-	"paas/atomicfile"
 	"paas/builder/detect"
+	"paas/internal/atomicfile"
 )
 
 // baseOrigins records whether base images were built or loaded on this host. containerd's store reports such an image

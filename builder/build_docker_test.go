@@ -17,7 +17,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // goServer is a program that needs nothing but the standard library.

@@ -17,8 +17,8 @@ import (
 	"github.com/docker/docker/api/types/build"
 	"github.com/docker/docker/api/types/filters"
 
-	"paas/atomicfile"
-	"paas/wait"
+	"paas/internal/atomicfile"
+	"paas/internal/wait"
 )
 
 // BuildKit does not record whose build made a cache record, but it records when one was last used. The builder keeps

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"paas/identity"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 )
 
 func TestDockerPrunesOnlyItsOwnOldBuildCache(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // buildsSeeTheConfig checks that detected apps get their variables in the build steps, and Dockerfiles as arguments and

@@ -16,7 +16,7 @@ import (
 
 	"paas/builder/registry"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Config makes a Builder.

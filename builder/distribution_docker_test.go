@@ -17,7 +17,7 @@ import (
 	"paas/builder/registry"
 	"paas/builder/registry/registrytest"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // Older versions of paas embed CNCF Distribution, so an upgrade and a downgrade must each read the other's files.

@@ -25,7 +25,7 @@ import (
 	"paas/builder/layerstore"
 	"paas/builder/plain"
 	"paas/cluster"
-	"paas/docker"
+	"paas/internal/docker"
 )
 
 // The labels of everything that the product makes in the engine.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/docker/docker/client"
 
-	"paas/docker"
+	"paas/internal/docker"
 )
 
 // engine is the builder's client of the host's Docker Engine. It is safe for concurrent use.

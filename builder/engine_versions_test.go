@@ -17,7 +17,7 @@ import (
 	"paas/builder/registry"
 	"paas/builder/registry/registrytest"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // engineVersion holds the recorded responses of one engine version.

@@ -10,7 +10,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // needImageFiles skips the test on an engine whose files paas is not expected to read.

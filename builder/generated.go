@@ -12,7 +12,7 @@ import (
 	"paas/builder/detect"
 	"paas/builder/recipe"
 	"paas/builder/source"
-	"paas/docker"
+	"paas/internal/docker"
 )
 
 // generatedName is the generated Dockerfile's name in the context.

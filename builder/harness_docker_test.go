@@ -16,7 +16,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // harness is a running Builder of a cluster of its own.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"paas/cluster/format"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // heartbeatEvery is how long a build may be silent: short enough for a person to

@@ -16,7 +16,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // canary is a service of the host that only the host may reach; hits counts who did.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"paas/scripts/fixture"
-	"paas/scripts/testregistry"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/testregistry"
 )
 
 // TestFaultEngineImages runs these tests on containerd's store.

@@ -14,7 +14,7 @@ import (
 	"paas/builder/source"
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 const (

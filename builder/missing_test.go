@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"paas/builder/detect"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestAFailedCopyNamesItsCause(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/docker/docker/client"
 
 	"paas/cluster"
-	"paas/docker"
+	"paas/internal/docker"
 )
 
 // originAPI is the first API version that reports the origin of an image in containerd's store.

@@ -15,7 +15,7 @@ import (
 	"paas/builder/plain"
 	"paas/builder/recipe"
 	"paas/cluster/logline"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 var update = flag.Bool("update", false, "write the golden files")

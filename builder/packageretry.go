@@ -6,10 +6,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"paas/atomicfile"
 	"paas/builder/recipe"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/atomicfile"
 )
 
 // packageRetries stores a token for each app whose optional system packages could not be installed. That step succeeds

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"sync"
 
-	"paas/atomicfile"
 	"paas/builder/detect"
+	"paas/internal/atomicfile"
 )
 
 // privateImages records the images that entered the engine through a login. All apps share the engine, so without it

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/scripts/fixture"
-	"paas/scripts/testregistry"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/testregistry"
 )
 
 // puller is a builder next to a registry.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"paas/identity"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // Rebuilding an unchanged source picks up changes to its base image.

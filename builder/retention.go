@@ -8,7 +8,7 @@ import (
 
 	"paas/builder/registry"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Retain is Hold, and drops all other images from the registry and from the engine, but

@@ -15,7 +15,7 @@ import (
 	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // blobBytes is what the registry takes on disk.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // Text is compressed in the image, rules apply, and ineffective lines are reported.

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"runtime"
 
-	"paas/atomicfile"
+	"paas/internal/atomicfile"
 )
 
 //go:embed siteprogram

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // The test copies a whole context, with links that point outside it, and checks the files in the image.

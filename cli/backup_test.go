@@ -13,12 +13,12 @@ import (
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // writeReleasedBackup writes what the first release backed up, with another passphrase.
 func writeReleasedBackup(w io.Writer, pass cluster.Redacted) error {
-	archive, err := zip.OpenReader(filepath.Join("..", "scripts", "released", "format1.zip"))
+	archive, err := zip.OpenReader(filepath.Join("..", "test", "released", "format1.zip"))
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ import (
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 	"paas/server"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"paas/cli/command"
 	"paas/docs"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 var (

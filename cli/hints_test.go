@@ -14,7 +14,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/manual"
 	"paas/docs"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // unknown stands for a part of a hint that is only known at run time.

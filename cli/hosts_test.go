@@ -15,8 +15,8 @@ import (
 	"paas/cli/display"
 	"paas/cli/host"
 	"paas/identity/identitytest"
-	"paas/scripts/fixture"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/heldport"
 )
 
 func TestPurgeRefusesForeignDirectories(t *testing.T) {

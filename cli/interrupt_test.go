@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"paas/cli/display"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 )
 
 // started is the program as a process of its own, with pipes.

@@ -18,7 +18,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/identity/identitytest"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // paasIn runs the program in this process.

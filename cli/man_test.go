@@ -8,7 +8,7 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/display"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestManualHasAPageForEachCommand(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/oneoff"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // The fake echoes in upper case.

@@ -16,7 +16,7 @@ import (
 	"paas/cli/command"
 	"paas/cluster/metric"
 	"paas/docs"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // generatedMark follows the title of each generated page.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"paas/cli/command"
-	formats "paas/scripts/released"
+	formats "paas/test/released"
 )
 
 // The context files that each release wrote can still be read.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"paas/cli/command"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 // retryLine returns the command that a hint suggests for running words again.

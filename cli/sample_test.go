@@ -3,7 +3,7 @@ package cli
 import (
 	"testing"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // The sample's page suggests a commit, which must work even if git has no author configured.

@@ -17,8 +17,8 @@ import (
 	"strings"
 	"time"
 
-	"paas/atomicfile"
 	"paas/cluster"
+	"paas/internal/atomicfile"
 )
 
 // nodeFile holds certificate, authority and key in one file, so that a crash

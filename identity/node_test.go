@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 const (

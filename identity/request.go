@@ -17,8 +17,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"paas/atomicfile"
 	"paas/cluster"
+	"paas/internal/atomicfile"
 )
 
 // Key is a host's private key (ECDSA P-256) on its way to a certificate. It never

@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/crypto/chacha20poly1305"
 
-	"paas/atomicfile"
 	"paas/cluster"
+	"paas/internal/atomicfile"
 )
 
 // Sealer encrypts secrets with the cluster's key before they enter a command,

@@ -27,12 +27,12 @@ import (
 
 	"paas/cluster"
 	"paas/identity/identitytest"
-	"paas/issuance"
+	"paas/internal/issuance"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
+	"paas/internal/wait"
 	"paas/router/certs"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
-	"paas/wait"
 )
 
 // pebble is an ACME server on loopback that validates for real: it asks the

@@ -20,9 +20,9 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/testutil/scale"
 	"paas/router/certs/certstest"
 	"paas/router/socket"
-	"paas/scripts/scale"
 )
 
 // The benchmark's replica and its load come from a child process, so that the

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 func TestCacheSeparatesVariantsAfterEarlyHints(t *testing.T) {

@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/scale"
 	"paas/router/cache"
 	"paas/router/certs/certstest"
 	"paas/router/wire"
-	"paas/scripts/await"
-	"paas/scripts/scale"
 )
 
 // cachedApp is an app whose responses include its request count.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 // withCanary is a route whose last replica gets some percent of the requests.

@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
-	"paas/issuance"
+	"paas/internal/issuance"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 	"paas/router/certs"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
 )
 
 func TestCertificateIsReadyBeforeTheFirstRequest(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 // below is a table of a cluster with a domain.

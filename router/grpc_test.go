@@ -20,10 +20,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 	"paas/router/certs/certstest"
 	"paas/router/socket"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
 )
 
 // caller is a replica that speaks gRPC and nothing else.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 // h2cBackend is a replica that speaks HTTP/2 without TLS, and HTTP/1 only if both.

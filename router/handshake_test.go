@@ -10,10 +10,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 	"paas/router/certs/certstest"
 	"paas/router/socket"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
 )
 
 // The client sends its hello after 4 s, and the certificate never comes.

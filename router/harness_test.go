@@ -23,9 +23,9 @@ import (
 	"go.uber.org/goleak"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
 	"paas/router/socket"
-	"paas/scripts/await"
 )
 
 func TestMain(m *testing.M) {

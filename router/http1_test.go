@@ -13,10 +13,10 @@ import (
 	"golang.org/x/net/http2"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 	"paas/router/certs/certstest"
 	"paas/router/wire"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
 )
 
 // rawBackend is a replica that serve leads byte by byte, a connection at a time.

@@ -13,10 +13,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 	"paas/router/certs/certstest"
 	"paas/router/socket"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
 )
 
 const upgradeFields = "Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n"

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 // frames is an HTTP/2 client that a test leads frame by frame.

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 // Frames and flags of RFC 9113.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 // The successor of a killed router resets its connections immediately.

@@ -24,8 +24,8 @@ import (
 	"github.com/quic-go/quic-go/http3"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 // withHTTP3 names the address, because a port that the kernel finds free for TCP may be taken for UDP.

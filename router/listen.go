@@ -13,9 +13,9 @@ import (
 	"github.com/mholt/acmez/v3"
 	"golang.org/x/sync/errgroup"
 
+	"paas/internal/wait"
 	"paas/router/access"
 	"paas/router/socket"
-	"paas/wait"
 )
 
 const (

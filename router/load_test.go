@@ -13,9 +13,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
 	"paas/router/socket"
-	"paas/scripts/await"
 )
 
 // TestOneAppCannotTakeAll lets an app hang with more requests than it may have.

@@ -9,8 +9,8 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/metric"
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 // This also holds for any status if an app got requests before its first reading. Statuses that never occur are

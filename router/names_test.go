@@ -8,9 +8,9 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/logline"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/namesearch"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
-	"paas/scripts/namesearch"
 )
 
 // TestRouterForgetsOldNames renames one app and destroys another. Both have cached responses, rules and log lines.

@@ -12,10 +12,10 @@ import (
 	"paas/cluster"
 	"paas/cluster/metric"
 	"paas/identity/identitytest"
-	"paas/issuance"
+	"paas/internal/issuance"
+	"paas/internal/testutil/await"
 	"paas/router/certs"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 // keepPublic puts a public certificate with this serial number where routers keep theirs. It has

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 // TestAFaultEndsOneConnection: dialling stands for any part of the router that has one.

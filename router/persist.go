@@ -12,7 +12,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/routeset"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // What a router needs to serve before it reaches any server: the last table, the trusted proxies,

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"paas/cluster"
-	"paas/issuance"
+	"paas/internal/issuance"
 	"paas/router/wire"
 )
 

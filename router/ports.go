@@ -6,9 +6,9 @@ import (
 	"net"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/router/tcp"
 	"paas/router/udp"
-	"paas/wait"
 )
 
 // newPorts returns the proxy for public TCP ports, which listens on the same IP address as HTTPS.

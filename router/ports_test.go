@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
 )
 
 func TestPublicPortsSurviveARestartWithoutAServer(t *testing.T) {

@@ -16,10 +16,10 @@ import (
 	"github.com/pires/go-proxyproto"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 	"paas/router/access"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
 )
 
 // echoHeader is an app that responds with the request's headers.

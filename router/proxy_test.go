@@ -16,8 +16,8 @@ import (
 	"github.com/coder/websocket"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 func TestRoutesByHost(t *testing.T) {

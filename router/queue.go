@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/router/upstream"
-	"paas/wait"
 )
 
 // chooseNow returns a replica for an exchange, or an error for which mustQueue is true. Requests queue while their app

@@ -18,9 +18,9 @@ import (
 	"pgregory.net/rapid"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
 	"paas/router/upstream"
-	"paas/scripts/await"
 )
 
 // model is a replica in fake time that serves a fixed number of requests concurrently and queues the rest.

@@ -10,7 +10,7 @@ import (
 	"paas/cluster"
 	"paas/router/cache"
 	"paas/router/statedir"
-	"paas/scripts/released"
+	"paas/test/released"
 )
 
 // TestReleasedRouterFilesOpen reads the router's files as each release wrote them.

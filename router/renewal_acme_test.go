@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 // TestACMERenewsACertificateBeforeItExpires starts certmagic's maintenance itself, which otherwise runs every 10 minutes.

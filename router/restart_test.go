@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
 	"paas/router/socket"
-	"paas/scripts/await"
 )
 
 // heldPort is a port that stays open between two routers, as those do that systemd holds.

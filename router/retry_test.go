@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/internal/testutil/fixture"
 	"paas/router/certs/certstest"
-	"paas/scripts/fixture"
 )
 
 // deaf is a replica that closes connections before it has read a request.

@@ -18,6 +18,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/wait"
 	"paas/router/access"
 	"paas/router/certs"
 	"paas/router/socket"
@@ -26,7 +27,6 @@ import (
 	"paas/router/udp"
 	"paas/router/upstream"
 	"paas/router/wire"
-	"paas/wait"
 )
 
 // Config configures a Router.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 // frozen is a replica that can be made to hang, as a stopped process does:

@@ -21,9 +21,9 @@ import (
 	"github.com/coder/websocket"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
+	"paas/internal/wait"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
-	"paas/wait"
 )
 
 // soakRound is the time under load between two checks of the router's resources.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/coder/websocket"
 
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 func TestWebSocketEchoesAndIsCountedUntilItEnds(t *testing.T) {

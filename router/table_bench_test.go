@@ -8,8 +8,8 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/routeset"
+	"paas/internal/testutil/scale"
 	"paas/router/certs/certstest"
-	"paas/scripts/scale"
 )
 
 // manyHosts is a table with n hosts besides a.localhost, one app to each.

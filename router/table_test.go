@@ -16,10 +16,10 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/routeset"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 	"paas/router/certs"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
 )
 
 // TestDrainedReplicaNeverSeesAnotherRequest is the promise that the rest of the

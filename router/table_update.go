@@ -10,8 +10,8 @@ import (
 	"paas/cluster"
 	"paas/cluster/radix"
 	"paas/cluster/routeset"
+	"paas/internal/wait"
 	"paas/router/access"
-	"paas/wait"
 )
 
 // SetRoutes replaces the route table. When it returns, no new request goes to a replica outside s, and Status reports

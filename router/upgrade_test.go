@@ -10,8 +10,8 @@ import (
 
 	"github.com/coder/websocket"
 
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 // TestWebSocketsOverHTTP2: browsers open them on the connection that they have. The app sees an

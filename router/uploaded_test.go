@@ -12,10 +12,10 @@ import (
 
 	"paas/cluster"
 	"paas/identity/identitytest"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 	"paas/router/certs"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
 )
 
 // uploadedPEM is a certificate with its key, as servers offer it.

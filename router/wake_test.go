@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
 	"paas/router/upstream"
-	"paas/scripts/await"
 )
 
 // asleep is a route whose app has no replica until the first request.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Replacements of a replica that its agent gave up on come no faster than this,

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/scripts/scale"
+	"paas/internal/testutil/scale"
 )
 
 func scaleInput(st *cluster.State) Input {

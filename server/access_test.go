@@ -11,8 +11,8 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/scripts/fixture"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/heldport"
 	"paas/server/control"
 	"paas/server/data/backupfile"
 )

@@ -13,8 +13,8 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/metric"
+	"paas/internal/testutil/heldport"
 	"paas/scheduler"
-	"paas/scripts/heldport"
 	"paas/server/control/controltest"
 	"paas/server/observe/alerts"
 )

@@ -13,8 +13,8 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/scripts/fakes3"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/fakes3"
+	"paas/internal/testutil/heldport"
 	"paas/server/control"
 	"paas/store/command"
 )

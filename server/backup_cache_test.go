@@ -11,7 +11,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/scripts/fakes3"
+	"paas/internal/testutil/fakes3"
 	"paas/server/control/outgoing"
 	"paas/server/data/archive"
 	"paas/server/data/extract"

@@ -11,8 +11,8 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/scripts/fakes3"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/fakes3"
+	"paas/internal/testutil/heldport"
 )
 
 // recoverFrom replaces a stopped host by one that is restored from a bucket, and returns the content of its volume.

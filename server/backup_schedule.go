@@ -17,13 +17,13 @@ import (
 	"paas/builder/registry"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/data/backupfile"
 	"paas/server/data/databases"
 	"paas/server/data/statebackup"
 	"paas/store/codec"
 	"paas/store/command"
-	"paas/wait"
 )
 
 const (

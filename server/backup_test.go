@@ -13,7 +13,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/heldport"
 	"paas/server/data/backupfile"
 )
 

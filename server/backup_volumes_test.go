@@ -12,8 +12,8 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/scripts/fakes3"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/fakes3"
+	"paas/internal/testutil/heldport"
 )
 
 // backUpFiles backs up the volume data of blog with one file, and returns that content.

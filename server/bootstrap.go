@@ -12,9 +12,9 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
-	"paas/atomicfile"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/atomicfile"
 	"paas/server/data/backupfile"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"paas/scripts/memnet"
+	"paas/internal/testutil/memnet"
 )
 
 // memory is the network of the running bubble, or nil outside one.

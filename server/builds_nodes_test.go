@@ -11,8 +11,8 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 	"paas/server/control"
 	"paas/store/command"
 )

@@ -13,8 +13,8 @@ import (
 	"paas/api"
 	"paas/builder"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/deploy"
-	"paas/wait"
 )
 
 // A holdPoint stops the next call of pass after each call of arm. All servers of a group share it.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

@@ -16,16 +16,16 @@ import (
 
 	"paas/api"
 	"paas/api/rest"
-	"paas/atomicfile"
 	"paas/builder"
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
-	"paas/scripts/heldport"
+	"paas/internal/atomicfile"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/heldport"
+	"paas/internal/wait"
 	"paas/server/deploy"
 	"paas/store"
-	"paas/wait"
 )
 
 // group is several servers of one cluster, each with its own agent.

@@ -19,7 +19,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/setting"
 	"paas/identity/release"
-	"paas/issuance"
+	"paas/internal/issuance"
 	"paas/server/control/settings"
 	"paas/server/deploy"
 	"paas/server/deploy/imageupdates"

@@ -12,7 +12,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/scripts/fakes3"
+	"paas/internal/testutil/fakes3"
 	"paas/server/git/forge/forgetest"
 )
 

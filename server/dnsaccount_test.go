@@ -11,8 +11,8 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/scripts/fixture"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/heldport"
 )
 
 const tsigSecret = "c2VjcmV0IG9mIHRoZSB0ZXN0cw=="

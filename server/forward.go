@@ -16,9 +16,9 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/git/githost"
-	"paas/wait"
 )
 
 const (

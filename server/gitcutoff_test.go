@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // cutOff pushes what boots when its gate is opened, and restarts the server

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // index fills a commit with what no work tree here need hold: one line of

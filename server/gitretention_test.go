@@ -17,7 +17,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 	"paas/server/git"
 	"paas/store/command"
 )

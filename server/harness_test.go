@@ -32,14 +32,14 @@ import (
 	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
-	"paas/issuance"
-	"paas/scripts/fixture"
-	"paas/scripts/heldport"
+	"paas/internal/issuance"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/heldport"
+	"paas/internal/wait"
 	"paas/server/deploy"
 	"paas/server/git/githost"
 	"paas/server/projects/catalogs"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // TestMain is also git's hook: the hook is a link to this binary.

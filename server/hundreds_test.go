@@ -14,8 +14,8 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/await"
-	"paas/scripts/scale"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/scale"
 )
 
 // BenchmarkHundredsOfHosts is what a server spends on many agents: PAAS_BENCH_HOSTS

@@ -16,7 +16,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/identity/identitytest"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 	"paas/server/control"
 	"paas/store/command"
 )

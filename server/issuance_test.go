@@ -16,7 +16,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/issuance"
+	"paas/internal/issuance"
 )
 
 // The status goes through a missing DNS record, a refusal by the CA and a rate limit to an issued certificate.

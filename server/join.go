@@ -20,11 +20,11 @@ import (
 
 	"paas/api"
 	"paas/api/mesh"
-	"paas/atomicfile"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/atomicfile"
+	"paas/internal/wait"
 	"paas/server/control"
-	"paas/wait"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/identity/identitytest"
-	"paas/scripts/fixture"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/heldport"
 	"paas/server/control"
 )
 

@@ -12,7 +12,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/heldport"
 	"paas/server/control/controltest"
 	"paas/store/codec"
 	"paas/store/command"

@@ -14,10 +14,10 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/store"
-	"paas/wait"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/identity/identitytest"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/heldport"
 )
 
 func TestListenerRefuses(t *testing.T) {

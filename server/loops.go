@@ -8,12 +8,12 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/control/settings"
 	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // leader runs what only the leading server does.

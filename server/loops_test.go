@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/server/deploy"

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/store"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // memberInterval is how often a server that is learning is asked how far it is.

@@ -14,7 +14,7 @@ import (
 	"paas/api/mesh"
 	"paas/builder"
 	"paas/cluster"
-	"paas/scripts/fakes3"
+	"paas/internal/testutil/fakes3"
 	"paas/server/deploy"
 	"paas/server/git/forge/forgetest"
 )

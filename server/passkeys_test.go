@@ -8,7 +8,7 @@ import (
 	"paas/cluster"
 )
 
-// scripts/e2e/factors_test.go tests passkeys with a browser. This test sends responses that no browser would.
+// test/e2e/factors_test.go tests passkeys with a browser. This test sends responses that no browser would.
 func TestInvalidPasskeysAreRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)

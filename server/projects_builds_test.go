@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/internal/testutil/fixture"
 	"paas/project"
 	"paas/project/compose"
-	"paas/scripts/fixture"
 	"paas/server/control"
 	"paas/store/command"
 )

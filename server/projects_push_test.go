@@ -10,7 +10,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 const shopRepository = "projects/shop"

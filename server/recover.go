@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"paas/api/mesh"
-	"paas/atomicfile"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/atomicfile"
 	"paas/server/control"
 	"paas/store"
 	"paas/store/command"

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/scripts/released"
 	"paas/server/auth"
 	"paas/server/control"
 	"paas/server/data/archive"
@@ -24,6 +23,7 @@ import (
 	"paas/server/observe"
 	"paas/server/observe/alerts"
 	"paas/store"
+	"paas/test/released"
 )
 
 // The test reads each release's data directory: node identity, encrypted values, repositories and logs.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // ErrRemoved ends Run when the server is no member of its cluster any more.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"paas/identity"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 	"paas/server/control"
 	"paas/store/command"
 )

@@ -13,11 +13,11 @@ import (
 	"slices"
 	"time"
 
-	"paas/atomicfile"
 	"paas/builder"
 	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/atomicfile"
 	"paas/server/control"
 	"paas/server/data/backupfile"
 	"paas/server/git"

@@ -12,11 +12,11 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/scripts/scale"
+	"paas/internal/testutil/scale"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/store"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // stoppedWith returns a stopped server whose state has the records of large, too.

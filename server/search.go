@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

@@ -16,6 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/wait"
 	"paas/server/auth"
 	"paas/server/control"
 	"paas/server/control/settings"
@@ -29,7 +30,6 @@ import (
 	"paas/server/observe"
 	"paas/server/projects/gitops"
 	"paas/store"
-	"paas/wait"
 )
 
 // Server is the control plane of one host.

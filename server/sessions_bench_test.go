@@ -19,8 +19,8 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/scale"
-	"paas/wait"
+	"paas/internal/testutil/scale"
+	"paas/internal/wait"
 )
 
 // BenchmarkScaleNewLeader fails if a leader declares a living node down while many reconnect: after its election,

@@ -13,7 +13,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/scripts/signintest"
+	"paas/internal/testutil/signintest"
 )
 
 // browser returns an HTTP client with a cookie jar that trusts h's CA.

@@ -10,7 +10,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 	"paas/server/git/forge/forgetest"
 )
 

@@ -11,7 +11,7 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // diskWith is a file system of 100 GB with so much free.

@@ -8,7 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 	"paas/server/control"
 	"paas/server/deploy/registries"
 	"paas/server/git/forge/forgetest"

@@ -10,9 +10,9 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // precopy is the first pass of a move. It sends nothing, as if all files changed afterwards.

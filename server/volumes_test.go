@@ -19,11 +19,11 @@ import (
 	"paas/cluster"
 	"paas/cluster/metric"
 	"paas/identity"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/heldport"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/services"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // stubDisk holds the volumes of a stubAgent.

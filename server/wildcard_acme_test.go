@@ -19,8 +19,8 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/scripts/fixture"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/heldport"
 )
 
 // startPebble runs an ACME server on loopback that validates DNS-01 challenges at dnsServer. It rejects some nonces.

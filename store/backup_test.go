@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 	"paas/store/codec"
 	"paas/store/command"
 )

@@ -8,7 +8,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // TestDamagedLogIsSaid damages a log page by page. bbolt itself panics at some.

@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Leader returns the leading server, and whether one is known.

@@ -9,9 +9,9 @@ import (
 	"testing/synctest"
 
 	"paas/cluster"
-	"paas/scripts/fixture"
-	formats "paas/scripts/released"
+	"paas/internal/testutil/fixture"
 	"paas/store/codec"
+	formats "paas/test/released"
 )
 
 // TestReleasedStateOpensWhole opens the snapshot and the log that each release wrote, and compares the state with that

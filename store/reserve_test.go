@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestLogKeepsBlocksBeyondItsEnd(t *testing.T) {

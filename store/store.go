@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // Config describes one server's store.

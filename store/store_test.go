@@ -16,7 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 	"paas/store/command"
 )
 

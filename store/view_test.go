@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 func TestAppChangedIgnoresOtherApps(t *testing.T) {

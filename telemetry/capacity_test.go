@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 // The stand-in is killed as long as it has a write-ahead log to replay.

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"paas/cluster/logline"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

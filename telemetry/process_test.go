@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"paas/scripts/await"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 )
 
 // TestMain lets the test's own binary stand in for the stores.

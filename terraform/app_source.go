@@ -9,7 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 type sourceModel struct {

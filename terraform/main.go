@@ -1,6 +1,6 @@
 // Command terraform-provider-paas is the provider of paas for Terraform and OpenTofu. README.md describes its resources.
 //
-// It is a module of its own, which keeps the plugin framework out of paas. Its acceptance tests are in scripts/e2e.
+// It is a module of its own, which keeps the plugin framework out of paas. Its acceptance tests are in test/e2e.
 package main
 
 import (

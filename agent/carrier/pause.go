@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

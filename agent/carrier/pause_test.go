@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // responses is a database that always has a byte to send.

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // bufferBytes is the buffer size per direction: one TLS record.

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // silenceTime is the time without an acknowledgement after which another host counts as gone.

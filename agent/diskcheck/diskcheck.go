@@ -11,7 +11,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // program gets ready, and on SIGTERM finishes its work before it exits with 5.

@@ -21,8 +21,8 @@ import (
 	"github.com/docker/docker/api/types/versions"
 
 	"paas/cluster"
-	"paas/docker"
-	"paas/wait"
+	"paas/internal/docker"
+	"paas/internal/wait"
 )
 
 // Docker is the runtime on a Docker Engine. Only docker*.go knows its client.

@@ -11,7 +11,7 @@ import (
 	"github.com/docker/docker/api/types/filters"
 	"github.com/docker/docker/api/types/network"
 
-	"paas/docker"
+	"paas/internal/docker"
 )
 
 // defaultBridge is the engine's own network "bridge", where containers of others

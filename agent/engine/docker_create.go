@@ -10,7 +10,7 @@ import (
 	"github.com/docker/docker/api/types/network"
 
 	"paas/cluster"
-	"paas/docker"
+	"paas/internal/docker"
 )
 
 // pidsLimit returns the number of processes and threads that a replica may have, which stops fork bombs. It grows with

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"paas/cluster"
-	"paas/docker"
+	"paas/internal/docker"
 )
 
 // Has bypasses the cache, because anyone may remove an image. It may share a request that is already in flight.

@@ -17,7 +17,7 @@ import (
 	"github.com/docker/docker/pkg/stdcopy"
 
 	"paas/api/mesh"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // DefaultTerm describes a terminal whose kind the caller does not name.

@@ -13,7 +13,7 @@ import (
 	dockervolume "github.com/docker/docker/api/types/volume"
 
 	"paas/cluster"
-	"paas/docker"
+	"paas/internal/docker"
 )
 
 // Traces counts what a cluster has in Docker.

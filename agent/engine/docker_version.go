@@ -12,7 +12,7 @@ import (
 	cerrdefs "github.com/containerd/errdefs"
 	"github.com/docker/docker/client"
 
-	"paas/docker"
+	"paas/internal/docker"
 )
 
 // versionedClient is a client with its API version. A client's own negotiation only lowers the version, so a replaced

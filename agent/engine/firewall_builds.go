@@ -12,7 +12,7 @@ import (
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Build steps of BuildKit have no network but the engine's own bridge, where

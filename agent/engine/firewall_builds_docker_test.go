@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // sender is a container of somebody else's on the engine's own bridge.

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // answering is a host's own service on every address; it returns its port.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/google/nftables"
 
-	"paas/scripts/await"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 )
 
 func TestDockerBuildRulesExpireWithoutAnAgent(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // TestGauge reads files as the kernel lays them out for each kind of control group.

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestOpenFilesFollowTheHardLimitOfTheHostsContainerd(t *testing.T) {

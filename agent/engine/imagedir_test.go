@@ -6,7 +6,7 @@ import (
 
 	"github.com/docker/docker/api/types/system"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestImagesAreInContainerdsRootOnlyWithItsStore(t *testing.T) {

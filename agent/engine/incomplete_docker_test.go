@@ -12,8 +12,8 @@ import (
 	"github.com/docker/docker/api/types/container"
 
 	"paas/cluster"
-	"paas/scripts/fixture"
-	"paas/scripts/testregistry"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/testregistry"
 )
 
 // TestFaultEngineImages runs this test on containerd's store.

@@ -17,8 +17,8 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/router/udp"
-	"paas/wait"
 )
 
 // Config configures a Gateway.

@@ -16,7 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // oneAddress is an engine whose containers all get the same address, one after the other.

@@ -15,8 +15,8 @@ import (
 	"paas/agent/carrier"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/router/tcp"
-	"paas/wait"
 )
 
 const (

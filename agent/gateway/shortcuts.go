@@ -11,7 +11,7 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // shortcuts tracks the shortcuts in the firewall. An address may pass to another container during a start, so there are

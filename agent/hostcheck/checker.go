@@ -13,7 +13,7 @@ import (
 	"paas/agent/hostfirewall"
 	"paas/api/mesh"
 	"paas/cluster/format"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Engine is the part of engine.Docker that the checks use.

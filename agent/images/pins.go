@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"paas/agent/engine"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Pins keep an image in the engine from the look for it until a container has it,

@@ -9,7 +9,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // sparesPause is the least time between two looks at the engine.

@@ -20,7 +20,7 @@ import (
 	"paas/agent/engine"
 	"paas/agent/engine/enginetest"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // release is the image of a release of the app "blog", as the engine names it.

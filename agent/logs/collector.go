@@ -18,7 +18,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/logline"
 	"paas/cluster/metric"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

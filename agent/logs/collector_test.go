@@ -19,9 +19,9 @@ import (
 	"paas/cluster"
 	"paas/cluster/logline"
 	"paas/cluster/metric"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
-	"paas/wait"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
+	"paas/internal/wait"
 )
 
 // fakeLog is an engine's log of one container.

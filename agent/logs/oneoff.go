@@ -9,7 +9,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/logline"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Capture is a terminal that also collects the output of a one-off command as logs.

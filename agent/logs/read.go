@@ -7,7 +7,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/cluster/logline"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // keptRate is the rate limit for one replica's logs, so that a flood does not delay other replicas.

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"sync"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

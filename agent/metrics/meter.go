@@ -14,7 +14,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // meterEvery is the interval between usage samples, so that each heartbeat has one. A replica costs about 50 µs of CPU

@@ -8,7 +8,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // busyGauge adds half a second of CPU time at each reading, until it ends.

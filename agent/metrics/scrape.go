@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster/metric"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

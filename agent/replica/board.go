@@ -8,7 +8,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // maxInitialLogBytes limits the crash logs that are sent when a session begins, so that their size cannot prevent the

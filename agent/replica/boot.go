@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // bootReportDelay is how long a replica boots before its status explains why it is not healthy, and how often that

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"paas/agent/engine"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // watchClock knows since when the engine's events are followed without a gap. The

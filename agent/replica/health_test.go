@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/scripts/await"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/heldport"
 )
 
 func TestCheckReplica(t *testing.T) {

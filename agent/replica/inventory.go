@@ -10,7 +10,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/api/mesh"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Inventory keeps the list of this node's volumes for the leader. Listing them also updates their marks.

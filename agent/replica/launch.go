@@ -11,7 +11,7 @@ import (
 	"paas/agent/engine"
 	"paas/agent/logs"
 	"paas/cluster/format"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // The steps of a replica that make and end its container.

@@ -19,7 +19,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/logline"
 	"paas/cluster/metric"
-	"paas/scripts/namesearch"
+	"paas/internal/testutil/namesearch"
 )
 
 // TestAgentForgetsOldNames renames one app and destroys another while no server takes their logs.

@@ -9,7 +9,7 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // startTimeout limits the start of a run's container, which a shutdown of the agent does not interrupt.

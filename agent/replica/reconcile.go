@@ -15,7 +15,7 @@ import (
 	"paas/agent/logs"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

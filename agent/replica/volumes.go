@@ -10,7 +10,7 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // This is the agent's part of volume fencing. The scheduler places no second replica while the first may be alive. But

@@ -15,7 +15,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/identity"
-	"paas/scripts/scale"
+	"paas/internal/testutil/scale"
 )
 
 // BenchmarkTunnel compares requests to a container through the tunnel with requests

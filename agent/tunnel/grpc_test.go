@@ -17,8 +17,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"paas/cluster"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 )
 
 // callee is a replica that speaks gRPC and nothing else.

@@ -19,9 +19,9 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/identity/identitytest"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 	"paas/router"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
 )
 
 // edgeOnly signs certificates and stores none.

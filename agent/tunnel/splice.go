@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"paas/agent/carrier"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // drainTime is how long a router may take to receive what a container sent before its connection broke.

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"paas/identity"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 )
 
 // An app that refuses an upload responds and closes without reading the rest, which resets its connection.

@@ -18,9 +18,9 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/identity/identitytest"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 	"paas/router/upstream"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
 )
 
 const (

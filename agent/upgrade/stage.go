@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"paas/api/mesh"
-	"paas/atomicfile"
 	"paas/cluster"
 	"paas/identity/release"
+	"paas/internal/atomicfile"
 )
 
 // staged is a verified binary that is ready for its trial.

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"paas/atomicfile"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/atomicfile"
+	"paas/internal/wait"
 )
 
 // trial is trial.json. One version writes it and another reads it, so fields may only be added.

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"paas/atomicfile"
 	"paas/cluster"
+	"paas/internal/atomicfile"
 )
 
 const markFile = "paas-mark.json"

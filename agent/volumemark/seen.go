@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"paas/atomicfile"
 	"paas/cluster"
+	"paas/internal/atomicfile"
 )
 
 const (

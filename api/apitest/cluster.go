@@ -10,7 +10,7 @@ import (
 	"paas/api/paging"
 	"paas/api/rest"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 func (f *Fake) Status(ctx context.Context) (*api.ClusterStatus, error) {

@@ -9,8 +9,8 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/identity/identitytest"
-	"paas/scripts/fixture"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/heldport"
 )
 
 // TestAWrongAddressIsTriedOnce: an address that somebody made us believe fails once;

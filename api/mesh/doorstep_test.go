@@ -14,7 +14,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/identity/identitytest"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // dialFrom connects to a port from an address of its own.

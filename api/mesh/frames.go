@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // encMode and decMode are the one CBOR of the wire: full time stamps, no

@@ -12,7 +12,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/identity/identitytest"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestHandshakeHasADeadline(t *testing.T) {

@@ -3,7 +3,7 @@ package mesh
 import (
 	"time"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

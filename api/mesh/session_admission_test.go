@@ -11,8 +11,8 @@ import (
 
 	"paas/identity"
 	"paas/identity/identitytest"
-	"paas/scripts/fixture"
-	"paas/scripts/memnet"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/memnet"
 )
 
 func TestAdmissionSkipsClientsThatHungUp(t *testing.T) {

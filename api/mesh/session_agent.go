@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // SessionConfig is an agent's side of a session.

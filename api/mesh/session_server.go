@@ -14,7 +14,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // SessionServerConfig is a server's side of all sessions.

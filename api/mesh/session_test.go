@@ -16,7 +16,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/memnet"
+	"paas/internal/testutil/memnet"
 )
 
 func TestSessionCarriesFullSetsAndNews(t *testing.T) {

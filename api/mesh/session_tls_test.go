@@ -15,9 +15,9 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/identity/identitytest"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
-	"paas/scripts/memnet"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/memnet"
 )
 
 // certificates returns the identities of a server and a node of one cluster.

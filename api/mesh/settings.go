@@ -7,7 +7,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/setting"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // ACMEOf returns the ACME settings among v.

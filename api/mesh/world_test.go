@@ -17,7 +17,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/routeset"
 	"paas/identity"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 const testNode cluster.NodeID = "00000000000000aa"

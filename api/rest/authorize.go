@@ -9,7 +9,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Allow returns an error that names the required right if a may not call the route. app is the app in the route's path;

@@ -16,7 +16,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/identity"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // errNoHeartbeat ends a stream whose heartbeats have stopped.

@@ -15,8 +15,8 @@ import (
 
 	"paas/identity"
 	"paas/identity/identitytest"
-	"paas/scripts/memnet"
-	"paas/wait"
+	"paas/internal/testutil/memnet"
+	"paas/internal/wait"
 )
 
 // unpluggedConn sends nothing once its host has lost power.

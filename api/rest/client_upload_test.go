@@ -6,7 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 func TestAStalledUploadEndsWithItsConnection(t *testing.T) {

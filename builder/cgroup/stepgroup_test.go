@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestStepGroupNeedsAKnownLayout(t *testing.T) {

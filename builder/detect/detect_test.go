@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestDetect(t *testing.T) {

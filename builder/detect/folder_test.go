@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestFolder(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // entries stand for the tar "<hello>".

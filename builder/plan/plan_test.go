@@ -11,7 +11,7 @@ import (
 	"paas/builder/detect"
 	"paas/builder/recipe"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 type tree map[string]string

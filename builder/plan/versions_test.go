@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestOldPackagesGetAReleaseThatTheyWorkOn(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // versionedTrees returns an app for each known release of each language, and for each tool with an image of its own.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"paas/builder/detect"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // planned is a tree with texts that its Dockerfile, notes and warnings must contain. A text after "!" must be absent.

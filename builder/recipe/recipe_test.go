@@ -11,7 +11,7 @@ import (
 
 	"paas/builder/detect"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 var update = flag.Bool("update", false, "write the golden files")

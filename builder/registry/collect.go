@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // GracePeriod is the time for which a new image is kept without being held. It amply covers the time between a push and

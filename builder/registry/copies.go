@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Sources are the registries of other servers.

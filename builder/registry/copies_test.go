@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 )
 
 // peers are other servers: what each answers, in the order in which they are asked.

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"paas/atomicfile"
 	"paas/cluster"
+	"paas/internal/atomicfile"
 )
 
 // The folders below the root. The first two have the layout of CNCF Distribution, which older versions of paas embed.

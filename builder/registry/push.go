@@ -14,9 +14,9 @@ import (
 	"strconv"
 	"strings"
 
-	"paas/atomicfile"
 	"paas/builder/plain"
 	"paas/cluster"
+	"paas/internal/atomicfile"
 )
 
 // This file has the parts of the OCI distribution specification that an engine needs to push.

@@ -15,7 +15,7 @@ import (
 
 	"paas/builder/registry/registrytest"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // openRegistry starts a registry; stop ends it and waits.

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // A SharedLayer is compressed only once for all repositories. Naming its digest is enough to get it, so it must come

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestPagesKeepTheirOwnCharset(t *testing.T) {

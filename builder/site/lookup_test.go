@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestAddressesWithoutHTML(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 const exampleRedirects = `

@@ -15,7 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func site(t *testing.T) (http.Handler, *os.Root) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestVisitorsNeverGetProgramsAndSettings(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestUploadForADockerfile(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/tonistiigi/fsutil"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // synchronised lists a tree as it is offered to BuildKit.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func mustPack(t *testing.T, dir string) Archive {

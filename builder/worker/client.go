@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // unpackTime is how long a node may take for the part of a source that is in the network's buffers.

@@ -16,7 +16,7 @@ import (
 	"paas/builder"
 	"paas/builder/source"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

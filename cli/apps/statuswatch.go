@@ -11,7 +11,7 @@ import (
 	"paas/cli/display"
 	"paas/cli/observe"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // watchInterval is the time between two polls of the status.

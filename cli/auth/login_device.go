@@ -8,7 +8,7 @@ import (
 	"paas/api"
 	"paas/cli/command"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // devicePoll is the interval at which the CLI polls for the user's approval.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"paas/identity"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // DataDir makes dir look like the data directory of a cluster, and returns it.

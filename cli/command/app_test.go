@@ -10,7 +10,7 @@ import (
 
 	"paas/cli/display"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // inferIn runs the inference in dir with the given flags and environment.

@@ -15,8 +15,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"paas/atomicfile"
 	"paas/cli/display"
+	"paas/internal/atomicfile"
 )
 
 // GIT_SSL_CAINFO in somebody's environment beats the repository's own

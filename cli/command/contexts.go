@@ -15,9 +15,9 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"paas/atomicfile"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/atomicfile"
 )
 
 // Settings are the command line's own files, in PAAS_HOME:

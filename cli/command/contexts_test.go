@@ -11,7 +11,7 @@ import (
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity/identitytest"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestContextFiles(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // projectFlag returns --project, with the short form -p unless the verb uses that itself.

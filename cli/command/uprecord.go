@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"paas/atomicfile"
 	"paas/cluster"
+	"paas/internal/atomicfile"
 )
 
 // UpRecord is up.json in the data directory. It describes the running process and its resources, for "paas down" and

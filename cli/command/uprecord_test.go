@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"paas/cli/display"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestOneProcessPerDataDirectory(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // tree writes files into a new directory; a name that ends in / is a directory.

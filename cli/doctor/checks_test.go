@@ -26,7 +26,7 @@ import (
 	"paas/cli/routing"
 	"paas/cluster"
 	"paas/identity/release/version"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // expect compares a finding with the state it should have and with what it should

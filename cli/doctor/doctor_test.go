@@ -20,7 +20,7 @@ import (
 	"paas/cli/display"
 	"paas/cli/host"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestDoctorNamesMissingKernelFeatures(t *testing.T) {

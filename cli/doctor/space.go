@@ -14,7 +14,7 @@ import (
 	"paas/cli/display"
 	"paas/cli/host"
 	"paas/cluster"
-	"paas/docker"
+	"paas/internal/docker"
 )
 
 const (

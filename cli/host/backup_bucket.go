@@ -7,13 +7,13 @@ import (
 	"os"
 	"path/filepath"
 
-	"paas/atomicfile"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/service"
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/identity"
+	"paas/internal/atomicfile"
 	"paas/server"
 )
 

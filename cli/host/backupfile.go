@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"paas/api"
-	"paas/atomicfile"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/internal/atomicfile"
 	"paas/server/data/backupfile"
 )
 

@@ -22,7 +22,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
-	"paas/docker"
+	"paas/internal/docker"
 )
 
 // oldestEngine is the API of Docker Engine 19.03.

@@ -24,9 +24,9 @@ import (
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/internal/wait"
 	"paas/server"
 	gitserver "paas/server/git"
-	"paas/wait"
 )
 
 // host is one machine's server and agent in one process: what "up" and "server"

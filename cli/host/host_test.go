@@ -22,8 +22,8 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
-	"paas/scripts/fixture"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/heldport"
 )
 
 // A host that ends hours after it was ready must not tell its parent again: the

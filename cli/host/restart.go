@@ -26,7 +26,7 @@ import (
 	"paas/cli/service"
 	"paas/cluster"
 	"paas/identity/release"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

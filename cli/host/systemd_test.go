@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"paas/scripts/fixture"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/heldport"
 
 	"golang.org/x/sys/unix"
 )

@@ -14,11 +14,11 @@ import (
 	"slices"
 	"strconv"
 
-	"paas/atomicfile"
 	"paas/cli/auth"
 	"paas/cli/command"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/atomicfile"
 )
 
 // A context that "up" makes belongs to one data directory: two clusters of one

@@ -16,7 +16,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 	"paas/server"
 )
 

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"paas/internal/testutil/fixture"
 	"paas/project/importer"
-	"paas/scripts/fixture"
 )
 
 // withDocker puts a script in place of the program docker.

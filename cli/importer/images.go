@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"paas/api/rest"
-	"paas/atomicfile"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/internal/atomicfile"
 	"paas/project/importer"
 )
 

@@ -15,8 +15,8 @@ import (
 	"paas/cli/service"
 	"paas/cluster"
 	"paas/identity/release/releasetest"
-	"paas/scripts/fixture"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/fixture"
+	"paas/internal/testutil/heldport"
 )
 
 // invocation returns that of "paas install" with args, and its output.

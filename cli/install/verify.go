@@ -19,7 +19,7 @@ import (
 	"paas/cli/service"
 	"paas/cluster"
 	"paas/cluster/hostnet"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // routeTime is how long a router that has just started may take to receive its routes and a certificate.

@@ -11,7 +11,7 @@ import (
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

@@ -26,7 +26,7 @@ import (
 	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // fake has the app blog, whose newest deployment has failed.

@@ -17,7 +17,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/cluster/logline"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"paas/cluster/metric"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 	"paas/telemetry"
 	"paas/telemetry/stores"
 )

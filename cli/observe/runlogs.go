@@ -12,7 +12,7 @@ import (
 	"paas/cli/command"
 	"paas/cluster"
 	"paas/cluster/logline"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const runLogsPoll = 500 * time.Millisecond

@@ -12,7 +12,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster/format"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

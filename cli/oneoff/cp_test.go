@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func TestParseCopyPath(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"paas/api/rest"
 	"paas/cli/display"
 	"paas/cluster"
-	"paas/issuance"
+	"paas/internal/issuance"
 )
 
 const requestTime = 10 * time.Second

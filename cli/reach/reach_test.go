@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/issuance"
+	"paas/internal/issuance"
 )
 
 func TestOnlyARouterOfTheClusterPasses(t *testing.T) {

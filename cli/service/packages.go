@@ -8,7 +8,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // dependencySteps returns the steps that install git and Docker from the distribution, and start Docker.

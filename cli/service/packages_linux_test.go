@@ -11,7 +11,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // privateApt confines apt to a new directory, with a local repository that has the package "sample". In place of dpkg, a

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"paas/agent/hostfirewall"
-	"paas/atomicfile"
 	"paas/identity"
+	"paas/internal/atomicfile"
 )
 
 // Paths of an installation.

@@ -13,12 +13,12 @@ import (
 
 	"paas/api/mesh"
 	"paas/api/rest"
-	"paas/atomicfile"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/oneoff"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/internal/atomicfile"
 	"paas/services"
 	"paas/services/dump"
 )

@@ -13,12 +13,12 @@ import (
 
 	"paas/api"
 	"paas/api/rest"
-	"paas/atomicfile"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/observe"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/internal/atomicfile"
 )
 
 func volumeArchiveVerbs() []*command.Verb {

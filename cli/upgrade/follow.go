@@ -9,7 +9,7 @@ import (
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

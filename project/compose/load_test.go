@@ -11,8 +11,8 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/internal/testutil/fixture"
 	"paas/project/templates"
-	"paas/scripts/fixture"
 )
 
 type files map[string]string

@@ -16,8 +16,8 @@ import (
 	"pgregory.net/rapid"
 
 	"paas/cluster"
+	"paas/internal/testutil/fixture"
 	"paas/project/compose"
-	"paas/scripts/fixture"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Disk stores copies of entries, one per file, so that they survive eviction from memory and restarts. One goroutine

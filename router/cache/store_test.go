@@ -14,8 +14,8 @@ import (
 	"pgregory.net/rapid"
 
 	"paas/cluster"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 )
 
 func entryOf(t testing.TB, body string, fields ...string) *Entry {

@@ -10,7 +10,7 @@ import (
 	"github.com/mholt/acmez/v3"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // fallback is the one certificate for names below the cluster's own domain that

@@ -13,7 +13,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/issuance"
+	"paas/internal/issuance"
 )
 
 // GetCertificate returns the certificate for a handshake. It returns nil, nil to make crypto/tls send

@@ -14,8 +14,8 @@ import (
 	"github.com/mholt/acmez/v3/acme"
 	"go.uber.org/zap"
 
-	"paas/issuance"
-	"paas/wait"
+	"paas/internal/issuance"
+	"paas/internal/wait"
 )
 
 // errStorage marks failures of the storage rather than of the issuer.

@@ -12,8 +12,8 @@ import (
 	"github.com/caddyserver/certmagic"
 
 	"paas/identity"
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
-	"paas/scripts/await"
 )
 
 // storeCertificate writes a certificate of a CA named "planted" to m's disk. It is valid for 90 days from at.

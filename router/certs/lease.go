@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // A lock is a lease, so that a router that dies holding one stops nobody for

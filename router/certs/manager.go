@@ -14,7 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Certificates are obtained only for the hosts of the table. Each host has one goroutine until its certificate is in

@@ -13,10 +13,10 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/routeset"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 	"paas/router/certs/certstest"
 	"paas/router/statedir"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
 )
 
 func TestMain(m *testing.M) {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/caddyserver/certmagic"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // provide loads host's certificate into memory: from disk, which needs no server, or else from the storage or the

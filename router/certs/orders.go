@@ -14,7 +14,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"paas/cluster"
-	"paas/issuance"
+	"paas/internal/issuance"
 )
 
 const (

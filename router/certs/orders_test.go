@@ -21,10 +21,10 @@ import (
 	"github.com/mholt/acmez/v3/acme"
 
 	"paas/cluster"
-	"paas/issuance"
+	"paas/internal/issuance"
+	"paas/internal/testutil/await"
 	"paas/router/certs/certstest"
 	"paas/router/statedir"
-	"paas/scripts/await"
 )
 
 const letsEncrypt = "https://acme-v02.api.letsencrypt.org/directory"

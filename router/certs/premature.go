@@ -9,7 +9,7 @@ import (
 
 	"github.com/caddyserver/certmagic"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // prematureCheck is the time between searches for certificates that are not valid yet.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 
 	"github.com/caddyserver/certmagic"
 
+	"paas/internal/wait"
 	"paas/router/statedir"
-	"paas/wait"
 )
 
 // writeRetryInterval is the time between attempts to write pending files.

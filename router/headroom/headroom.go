@@ -8,7 +8,7 @@ import (
 	"runtime/metrics"
 	"time"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 const mb = 1 << 20

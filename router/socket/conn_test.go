@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"paas/internal/testutil/fixture"
 	"paas/router/wire"
-	"paas/scripts/fixture"
 )
 
 // connPair returns both ends of a connection, the first one as a socket.

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Tick is the interval between deadline checks, and thus the most by which a deadline is late.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // TestUnreadAnswersStayWithTheApp: the kernel takes little for a client that reads

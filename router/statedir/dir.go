@@ -7,7 +7,7 @@ import (
 	"path"
 	"strings"
 
-	"paas/atomicfile"
+	"paas/internal/atomicfile"
 )
 
 // Dir is a directory of private files (0600, in directories of 0700) that are replaced atomically. No name can escape

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 func TestEachAppLeavesConnectionsForTheNext(t *testing.T) {

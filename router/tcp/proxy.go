@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

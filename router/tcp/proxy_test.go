@@ -15,7 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

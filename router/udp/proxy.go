@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/router/tcp"
-	"paas/wait"
 )
 
 // bindInterval is the time between two attempts to listen on a port that is in use, or on a new address.

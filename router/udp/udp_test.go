@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 // echoConn returns a Conn to a replica that returns each datagram.

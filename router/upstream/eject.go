@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // A replica that refuses connections is left out for ejectFirst, doubling up to

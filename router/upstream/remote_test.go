@@ -6,8 +6,8 @@ import (
 	"net"
 	"testing"
 
+	"paas/internal/testutil/await"
 	"paas/router/socket"
-	"paas/scripts/await"
 )
 
 func TestALostHostWakesAParkedReader(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/router/socket"
-	"paas/wait"
 )
 
 // silence is what a router knows of a replica that takes requests and answers

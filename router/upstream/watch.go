@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // A host that lost its power says nothing, and neither TCP nor a request's own

@@ -11,7 +11,7 @@ import (
 	"paas/api/paging"
 	"paas/api/rest"
 	"paas/cluster"
-	"paas/scripts/scale"
+	"paas/internal/testutil/scale"
 	"paas/server/control/controltest"
 	"paas/server/data/databases"
 	"paas/server/deploy/buildpool"

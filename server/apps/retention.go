@@ -5,10 +5,10 @@ import (
 	"errors"
 	"time"
 
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/git/githost"
-	"paas/wait"
 )
 
 // sweeper removes the git repositories and logs that the state no longer refers to. It runs on every server and reads

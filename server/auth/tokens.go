@@ -12,9 +12,9 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/identity"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/store/command"
-	"paas/wait"
 )
 
 const (

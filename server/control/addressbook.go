@@ -11,8 +11,8 @@ import (
 	"slices"
 	"sync"
 
-	"paas/atomicfile"
 	"paas/cluster"
+	"paas/internal/atomicfile"
 )
 
 // AddressBook holds the addresses of the nodes, from the state, from a file of the previous run and from recent

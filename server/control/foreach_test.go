@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/scripts/scale"
+	"paas/internal/testutil/scale"
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/store/command"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control/appcache"
-	"paas/wait"
 )
 
 // ForEachApp runs one worker for each app that meets a condition. It cancels a worker when its app no longer does, or

@@ -13,9 +13,9 @@ import (
 	"paas/cluster/effect"
 	"paas/cluster/setting"
 	"paas/identity"
+	"paas/internal/wait"
 	"paas/server/control/outgoing"
 	"paas/store"
-	"paas/wait"
 )
 
 // CleanupTime limits the writes that continue after a caller has disconnected.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"paas/cluster/format"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // receivedEvery is the interval between reports of an upload's size.

@@ -13,8 +13,8 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/internal/wait"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // Repeat calls work at an interval until ctx is done. It logs only the first of consecutive failures.

@@ -12,7 +12,7 @@ import (
 	"paas/api"
 	"paas/api/paging"
 	"paas/cluster"
-	"paas/scripts/scale"
+	"paas/internal/testutil/scale"
 )
 
 func addBuild(st *cluster.State, app cluster.AppName, state cluster.BuildState, at time.Time) *cluster.State {

@@ -10,9 +10,9 @@ import (
 	"sync"
 
 	"paas/api/mesh"
-	"paas/atomicfile"
 	"paas/cluster"
 	"paas/cluster/logline"
+	"paas/internal/atomicfile"
 	"paas/server/fleet"
 )
 

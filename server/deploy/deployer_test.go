@@ -17,7 +17,7 @@ import (
 	"paas/builder"
 	"paas/builder/registry"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/server/deploy/buildpool"

@@ -7,11 +7,11 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/deploy/diagnosis"
 	"paas/server/deploy/releaseplan"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // portPatience is how long a replica must listen on only another port before the app gets that port.

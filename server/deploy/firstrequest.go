@@ -17,11 +17,11 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/deploy/diagnosis"
 	"paas/server/fleet"
 	"paas/store/command"
-	"paas/wait"
 )
 
 const (

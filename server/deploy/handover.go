@@ -7,10 +7,10 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/deploy/buildpool"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // A Handover lets the next leader finish a deployment without its client.

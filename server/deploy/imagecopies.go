@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
-	"paas/wait"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"paas/cluster"
 	"paas/cluster/logline"
 	"paas/identity"
+	"paas/internal/wait"
 	"paas/server/control"
-	"paas/wait"
 )
 
 // oneOff is a command that a deploy runs with the image and config of a release.

@@ -9,9 +9,9 @@ import (
 	"paas/api"
 	"paas/builder/worker"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/store/command"
-	"paas/wait"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Queue lets one change of an app's releases happen at a time, first come first

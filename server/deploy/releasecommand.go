@@ -11,11 +11,11 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/control/appcache"
 	"paas/server/fleet"
 	"paas/store/command"
-	"paas/wait"
 )
 
 const (

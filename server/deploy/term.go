@@ -4,10 +4,10 @@ import (
 	"context"
 	"maps"
 
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/store"
 	"paas/store/command"
-	"paas/wait"
 )
 
 func (s *Session) termEnded() bool {

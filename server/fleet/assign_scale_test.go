@@ -6,8 +6,8 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/scripts/await"
-	"paas/scripts/scale"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/scale"
 	"paas/server/control"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"paas/cluster"
 	"paas/identity/visit"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // dashboardCheckInterval is how often the dashboard's URL is compared with the one in the routes.

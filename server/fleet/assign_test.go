@@ -13,7 +13,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 	"paas/server/control"
 )
 

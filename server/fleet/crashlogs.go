@@ -8,7 +8,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

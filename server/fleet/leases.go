@@ -10,9 +10,9 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/store/command"
-	"paas/wait"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/scripts/scale"
+	"paas/internal/testutil/scale"
 )
 
 // BenchmarkScaleUsage measures the readers of Loads after 40 s of reports, and reports its size.

@@ -10,9 +10,9 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // Fleet receives the agents' reports and sends them their desired state. It implements mesh.NodeEvents. Router

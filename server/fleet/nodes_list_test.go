@@ -9,7 +9,7 @@ import (
 	"paas/api"
 	"paas/api/paging"
 	"paas/cluster"
-	"paas/scripts/scale"
+	"paas/internal/testutil/scale"
 	"paas/server/control/controltest"
 )
 

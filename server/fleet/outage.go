@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // awaitOutage returns the state to plan for, given the previous one. The leases of nodes that fail together expire up to

@@ -9,7 +9,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/scripts/scale"
+	"paas/internal/testutil/scale"
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/store/command"

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/store/command"
-	"paas/wait"
 )
 
 const (

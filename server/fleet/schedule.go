@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/scheduler"
 	"paas/server/control"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // scheduleInterval is the least time between two passes: a burst of observations

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // Spaces holds the last reported usage of the nodes' file systems. The leader knows all nodes, and other servers only

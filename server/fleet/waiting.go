@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/scheduler"
-	"paas/wait"
 )
 
 // waiting lists the apps for which a router holds requests until a replica is ready.

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
-	"paas/atomicfile"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/internal/atomicfile"
 )
 
 // A collection sets the modification time of everything that is in use to the present. It deletes what is unused and

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"paas/atomicfile"
 	"paas/cluster"
+	"paas/internal/atomicfile"
 )
 
 // history is a real repository whose files can be made older.

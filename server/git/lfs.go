@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"paas/atomicfile"
 	"paas/cluster"
+	"paas/internal/atomicfile"
 )
 
 // MaxLFSBytes limits an LFS object to the size of a push (receive.maxInputSize).

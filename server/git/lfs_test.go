@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 func pointerOf(text string) (id, pointer string) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // TestASmallPackCannotTakeTheHostsMemory sends git a delta of some 48,000 equal bytes

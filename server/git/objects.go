@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"paas/atomicfile"
 	"paas/cluster"
+	"paas/internal/atomicfile"
 )
 
 // objectRE are the files of an object store that hold objects, or make packs

@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 
-	"paas/atomicfile"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/internal/atomicfile"
 )
 
 // Refs returns the refs in a repository on disk.

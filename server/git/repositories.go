@@ -13,9 +13,9 @@ import (
 	"sync"
 	"time"
 
-	"paas/atomicfile"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/internal/atomicfile"
 )
 
 // Repositories are the bare repositories of one server, one for each app. It is safe for concurrent use.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // What a protected server starts to read pushes is not protected.

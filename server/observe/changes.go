@@ -7,8 +7,8 @@ import (
 
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
-	"paas/wait"
 )
 
 // changesInterval is the minimum time between two change messages. A deployment changes the state many times a second,

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"paas/atomicfile"
-	"paas/wait"
+	"paas/internal/atomicfile"
+	"paas/internal/wait"
 )
 
 // checkpointFile returns the path of the file that lets a backfill continue after a restart. It holds the start of the

@@ -17,10 +17,10 @@ import (
 	"paas/cluster"
 	"paas/cluster/logline"
 	"paas/cluster/metric"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/control/appcache"
 	"paas/telemetry"
-	"paas/wait"
 )
 
 const (

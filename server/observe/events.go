@@ -7,8 +7,8 @@ import (
 	"paas/api/paging"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
-	"paas/wait"
 )
 
 // eventService serves the events in the cluster state.

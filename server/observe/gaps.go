@@ -13,8 +13,8 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/logline"
+	"paas/internal/wait"
 	"paas/telemetry"
-	"paas/wait"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 	"paas/telemetry"
 )
 

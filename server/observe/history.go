@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"paas/atomicfile"
 	"paas/cluster"
+	"paas/internal/atomicfile"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/scripts/scale"
+	"paas/internal/testutil/scale"
 	"paas/server/apps/autoscale"
 	"paas/server/apps/jobs"
 	"paas/server/control"

@@ -14,8 +14,8 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
-	"paas/wait"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/logline"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // recordUndelivered remembers the time range of lines that did not reach a server. That server cannot detect the gap

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"paas/cluster/metric"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 )
 
 // TestDashboardQueriesKnownMetrics: every query of the Grafana dashboard can be evaluated, and

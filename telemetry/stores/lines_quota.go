@@ -11,8 +11,8 @@ import (
 
 	"github.com/VictoriaMetrics/VictoriaLogs/lib/logstorage"
 
-	"paas/atomicfile"
-	"paas/wait"
+	"paas/internal/atomicfile"
+	"paas/internal/wait"
 )
 
 // The log database has a quota of its own, but exempts the last two days, and its deletion of single lines needs free

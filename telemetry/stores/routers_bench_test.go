@@ -10,7 +10,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/scripts/scale"
+	"paas/internal/testutil/scale"
 	"paas/telemetry"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/scripts/scale"
+	"paas/internal/testutil/scale"
 	"paas/telemetry"
 )
 

@@ -16,8 +16,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster/metric"
+	"paas/internal/wait"
 	"paas/telemetry"
-	"paas/wait"
 )
 
 const (

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"paas/cluster/metric"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 	"paas/telemetry"
 )
 

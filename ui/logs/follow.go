@@ -14,8 +14,8 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/logline"
+	"paas/internal/wait"
 	"paas/ui/web"
-	"paas/wait"
 )
 
 const (

@@ -17,10 +17,10 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/services"
 	"paas/ui/humanize"
 	"paas/ui/web"
-	"paas/wait"
 )
 
 type terminalPage struct {

@@ -12,7 +12,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 // Fake is an in-memory container engine that works in a synctest bubble. Tests may read and change the exported fields

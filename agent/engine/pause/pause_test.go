@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 // The Docker tests of the agent run the program of this machine's architecture.

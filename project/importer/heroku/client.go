@@ -12,7 +12,7 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

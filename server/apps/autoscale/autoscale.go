@@ -11,12 +11,12 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/scheduler"
 	"paas/server/control"
 	"paas/server/control/appcache"
 	"paas/server/fleet"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // autoscaleEvery is the interval between scaling decisions. It matches the nodes' reporting interval.

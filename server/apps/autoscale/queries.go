@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 	"paas/server/control"
 	"paas/store"
 	"paas/store/command"

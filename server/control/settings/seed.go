@@ -10,8 +10,8 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/setting"
+	"paas/internal/wait"
 	"paas/server/control"
-	"paas/wait"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
-	"paas/wait"
 )
 
 // DataRollbacks runs rollbacks with data, which the leader continues without their task.

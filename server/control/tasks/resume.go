@@ -9,8 +9,8 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
-	"paas/wait"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/store/command"
-	"paas/wait"
 )
 
 var errCancelled = cluster.Conflict("cancelled", "the task was cancelled")

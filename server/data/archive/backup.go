@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"paas/internal/wait"
 	"paas/server/data/archive/chunk"
-	"paas/wait"
 )
 
 // AddChunks is like Add for a full backup, but it stores only the chunks that the previous one lacks. Packs that exceed the

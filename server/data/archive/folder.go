@@ -9,8 +9,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"paas/atomicfile"
 	"paas/cluster"
+	"paas/internal/atomicfile"
 	"paas/server/data/archive/chunk"
 )
 

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/scripts/fakes3"
+	"paas/internal/testutil/fakes3"
 	"paas/server/control/outgoing"
 	"paas/server/data/archive/chunk"
 )

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/data/archive/chunk"
-	"paas/wait"
 )
 
 // ErrNoIntactCopy is returned for a piece that is damaged or missing in all places.

@@ -16,11 +16,11 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/data/archive"
 	"paas/server/fleet"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // Backups makes, copies, tests and expires backups while this server leads.

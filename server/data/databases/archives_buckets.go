@@ -7,10 +7,10 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/setting"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/data/archive"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // BucketFor returns the one client of the bucket; nil if the settings cannot be used.

@@ -15,11 +15,11 @@ import (
 	"paas/cluster/metric"
 	"paas/cluster/setting"
 	"paas/identity"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/data/archive"
 	"paas/services"
 	"paas/store/command"
-	"paas/wait"
 )
 
 const (

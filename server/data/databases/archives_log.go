@@ -12,10 +12,10 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/data/archive"
 	"paas/services"
-	"paas/wait"
 )
 
 const (

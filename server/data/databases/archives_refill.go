@@ -12,10 +12,10 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/wait"
 	"paas/scheduler"
 	"paas/server/control"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // After a restore from the bucket, a volume is pending while it has an inherited archive and none of its own. That is

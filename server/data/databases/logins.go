@@ -10,11 +10,11 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/deploy/releaseplan"
 	"paas/services"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // newLogin generates a password for the database user that follows the given one.

@@ -17,9 +17,9 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // A move, a clone or a restore is a cluster.VolumeCopy in the state. The request only records and follows it

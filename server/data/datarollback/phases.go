@@ -11,10 +11,10 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/fleet"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // phaseTime limits each phase after the restore, which has the limits of a copy.

@@ -11,8 +11,8 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/services/failover"
-	"paas/wait"
 )
 
 const (

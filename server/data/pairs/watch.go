@@ -8,11 +8,11 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/data/writecheck"
 	"paas/services"
 	"paas/services/failover"
 	"paas/store/command"
-	"paas/wait"
 )
 
 const (

@@ -14,9 +14,9 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/data/writecheck"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // bench is the state and both members of a pair that is in step.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/services"
 	"paas/services/failover"
-	"paas/wait"
 )
 
 const (

@@ -18,11 +18,11 @@ import (
 	"paas/builder/registry"
 	"paas/builder/worker"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // buildFunc stands for the builder of a node.

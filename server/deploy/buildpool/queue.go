@@ -6,8 +6,8 @@ import (
 
 	"paas/builder"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/scheduler"
-	"paas/wait"
 )
 
 // queue applies scheduler.NextBuild whenever something changes. It is safe for concurrent use.

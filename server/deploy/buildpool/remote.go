@@ -13,8 +13,8 @@ import (
 	"paas/builder/source"
 	"paas/builder/worker"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
-	"paas/wait"
 )
 
 const (

@@ -12,12 +12,12 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/control/appcache"
 	"paas/server/deploy/pipeline"
 	"paas/server/deploy/releaseplan"
 	"paas/store/command"
-	"paas/wait"
 )
 
 const (

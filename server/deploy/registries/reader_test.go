@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"paas/builder"
-	"paas/scripts/testregistry"
+	"paas/internal/testutil/testregistry"
 	"paas/server/control/outgoing"
 )
 

@@ -8,11 +8,11 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/control/appcache"
 	"paas/server/deploy"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // Databases copies and observes databases. *databases.Manager is the implementation.

@@ -15,11 +15,11 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/identity"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/deploy/releaseplan"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // The error codes of rehearsals.

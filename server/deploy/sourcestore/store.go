@@ -10,11 +10,11 @@ import (
 	"path/filepath"
 	"time"
 
-	"paas/atomicfile"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/atomicfile"
+	"paas/internal/wait"
 	"paas/server/control"
-	"paas/wait"
 )
 
 const (

@@ -13,11 +13,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/api/mesh"
-	"paas/atomicfile"
 	"paas/cluster"
 	"paas/identity/release"
+	"paas/internal/atomicfile"
+	"paas/internal/wait"
 	"paas/server/control"
-	"paas/wait"
 )
 
 // archiveLife is how long an archive is kept for an upgrade that has not started.

@@ -11,10 +11,10 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/scheduler"
 	"paas/server/control"
 	"paas/store/command"
-	"paas/wait"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

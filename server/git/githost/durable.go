@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"paas/atomicfile"
+	"paas/internal/atomicfile"
 	"paas/server/control"
 )
 

@@ -20,8 +20,8 @@ import (
 
 	"paas/api"
 	"paas/api/rest"
+	"paas/internal/wait"
 	"paas/server/control"
-	"paas/wait"
 )
 
 // The hook and the server speak JSON lines over a unix socket: one hookRequest,

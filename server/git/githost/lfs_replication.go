@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/git"
-	"paas/wait"
 )
 
 // maxLFSList limits the bytes of an app's list of LFS objects, to about 300,000 objects.

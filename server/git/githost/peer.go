@@ -14,12 +14,12 @@ import (
 	"strings"
 	"time"
 
-	"paas/atomicfile"
 	"paas/cluster"
+	"paas/internal/atomicfile"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/git"
-	"paas/wait"
 )
 
 const (

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/git"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // copier keeps the repositories on this server's disk what the state says: their

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/git"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // quietTime is how long after a push a repository is not collected. A server may confirm a push with objects that it

@@ -18,8 +18,8 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/store/command"
-	"paas/wait"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
-	"paas/wait"
 )
 
 const (

@@ -16,13 +16,13 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"paas/cluster"
-	"paas/scripts/memnet"
+	"paas/internal/testutil/memnet"
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/store/command"
 )
 
-// The tests with git and OpenSSH are in scripts/e2e.
+// The tests with git and OpenSSH are in test/e2e.
 
 const address = "127.0.0.1:2222"
 

@@ -10,10 +10,10 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/deploy/pipeline"
 	"paas/server/git/forge"
-	"paas/wait"
 )
 
 // Commits reads the branches and commits of a repository.

@@ -11,10 +11,10 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/git/forge"
 	"paas/store/command"
-	"paas/wait"
 )
 
 const (

@@ -11,11 +11,11 @@ import (
 	"paas/cluster"
 	"paas/cluster/effect"
 	"paas/cluster/format"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/deploy/pipeline"
 	"paas/server/git/forge"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // maxAttempts limits the deploys of a commit that end without a result, in case the commit itself is the cause.

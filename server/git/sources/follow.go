@@ -10,10 +10,10 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/control/outgoing"
 	"paas/server/git/forge"
-	"paas/wait"
 )
 
 const (

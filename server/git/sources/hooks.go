@@ -13,9 +13,9 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control/outgoing"
 	"paas/server/git/forge"
-	"paas/wait"
 )
 
 // githubHook is the ID of the GitHub App's webhook.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/scripts/gitea"
+	"paas/internal/testutil/gitea"
 	"paas/server/git/forge/forgetest"
 )
 

@@ -9,11 +9,11 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/deploy/pipeline"
 	"paas/server/git"
 	"paas/server/git/forge"
-	"paas/wait"
 )
 
 // maxChecks limits the git processes that list branches at one time.

@@ -9,7 +9,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/server/git/forge/forgetest"

@@ -10,12 +10,12 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/deploy/pipeline"
 	"paas/server/deploy/releaseplan"
 	"paas/server/git"
 	"paas/store/command"
-	"paas/wait"
 )
 
 func (m *Manager) Source(ctx context.Context, name cluster.AppName) (*api.SourceStatus, error) {

@@ -8,10 +8,10 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/git/forge"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // maxQueuedStatuses limits the statuses that wait for an unreachable forge. The oldest are dropped.

@@ -13,7 +13,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
-	"paas/issuance"
+	"paas/internal/issuance"
 	"paas/server/network/dnsprovider"
 	"paas/store/command"
 )

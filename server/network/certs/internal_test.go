@@ -9,7 +9,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/routeset"
 	"paas/identity"
-	"paas/issuance"
+	"paas/internal/issuance"
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/store/command"

@@ -9,7 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/issuance"
+	"paas/internal/issuance"
 	"paas/server/control"
 	"paas/store/command"
 )

@@ -7,7 +7,7 @@ import (
 	"paas/cluster/metric"
 	"paas/cluster/routeset"
 	"paas/identity"
-	"paas/issuance"
+	"paas/internal/issuance"
 	"paas/server/control"
 )
 

@@ -13,7 +13,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
-	"paas/issuance"
+	"paas/internal/issuance"
 )
 
 // fillCertificate fills in the certificate and order status of d from the state.

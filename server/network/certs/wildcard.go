@@ -9,7 +9,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
-	"paas/issuance"
+	"paas/internal/issuance"
 	"paas/server/control"
 	"paas/store/command"
 )

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"paas/issuance"
-	"paas/wait"
+	"paas/internal/issuance"
+	"paas/internal/wait"
 )
 
 // propagationPoll is the interval at which Wait looks for a record.

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"time"
 
+	"paas/internal/wait"
 	"paas/server/control/outgoing"
-	"paas/wait"
 )
 
 // actionPoll and actionTimeout bound the wait for an asynchronous change at Hetzner.

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"time"
 
+	"paas/internal/wait"
 	"paas/server/control/outgoing"
-	"paas/wait"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"github.com/miekg/dns"
 
 	"paas/cluster"
-	"paas/issuance"
+	"paas/internal/issuance"
 	"paas/server/control/outgoing"
 )
 

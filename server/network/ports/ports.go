@@ -12,9 +12,9 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/routeset"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // routerWait limits the wait for the routers' status after a port was opened, and pollInterval is its step.

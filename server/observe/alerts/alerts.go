@@ -10,11 +10,11 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/metric"
+	"paas/internal/wait"
 	"paas/scheduler"
 	"paas/server/control"
 	"paas/server/observe/notify"
 	"paas/store/command"
-	"paas/wait"
 )
 
 // alertsEvery is the interval at which the leader evaluates rules. Within one interval, the previous leader has

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/scheduler"
 	"paas/server/control"
 	"paas/server/observe/notify"
 	"paas/store/command"
-	"paas/wait"
 )
 
 const (

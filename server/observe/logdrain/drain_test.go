@@ -25,8 +25,8 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/logline"
-	"paas/scripts/await"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/heldport"
 	"paas/server/control/outgoing"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"paas/api"
-	"paas/wait"
+	"paas/internal/wait"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/scripts/scale"
+	"paas/internal/testutil/scale"
 	"paas/server/control/outgoing"
 )
 

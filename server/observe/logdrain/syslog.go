@@ -14,8 +14,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"paas/internal/wait"
 	"paas/server/control/outgoing"
-	"paas/wait"
 )
 
 // syslog is a Target that receives RFC 5424 messages over TCP, framed by octet counting (RFC 6587, 3.4.1).

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/scripts/await"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 	"paas/server/control/outgoing"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/scripts/heldport"
+	"paas/internal/testutil/heldport"
 	"paas/server/control/outgoing"
 )
 

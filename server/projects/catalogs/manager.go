@@ -9,9 +9,9 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/project/catalog"
 	"paas/server/control"
-	"paas/wait"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/scripts/fixture"
+	"paas/internal/testutil/fixture"
 	"paas/server/control/controltest"
 	"paas/services"
 )

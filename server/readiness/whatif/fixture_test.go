@@ -7,7 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/scripts/scale"
+	"paas/internal/testutil/scale"
 	"paas/server/data/archive"
 )
 

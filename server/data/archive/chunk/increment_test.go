@@ -22,7 +22,7 @@ import (
 
 	"paas/agent/snapshot"
 	"paas/api/increment"
-	"paas/scripts/await"
+	"paas/internal/testutil/await"
 )
 
 type tally struct{ expected, got int64 }

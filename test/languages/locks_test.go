@@ -1,0 +1,69 @@
+//go:build docker
+
+package languages
+
+import (
+	"errors"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"paas/builder"
+	"paas/cluster"
+	"paas/internal/testutil/fixture"
+)
+
+// outdated is an app whose author changes a file after the lock was written.
+type outdated struct {
+	app                app
+	file, old, changed string
+	line, name, fix    string // of the refusal
+}
+
+func outdatedApps(t *testing.T) map[string]outdated {
+	node := func(lock, fix string) outdated {
+		return outdated{app{image: newNode, online: true, prepare: lock + "; rm -rf node_modules", files: map[string]string{
+			".nvmrc": "26", "index.js": "", "package.json": "{\n\"dependencies\": {\n\"ms\": \"2.1.3\"}}"}},
+			"package.json", "2.1.3", "2.0.0", "3", "ms", fix}
+	}
+	python := func(tool string) outdated {
+		return outdated{pythonApps(t)[tool], "pyproject.toml", "greeting", "farewell", "6", "farewell", tool + " lock"}
+	}
+	unsummed, vendored := privateModule(t), privateModule(t)
+	unsummed.prepare += " && : >go.sum"
+	vendored.prepare += " && go mod vendor"
+	return map[string]outdated{
+		"npm": node(lockNpm, "npm install"), "pnpm": node(lockPnpm, "pnpm install"),
+		"bun":    node("npx --yes bun@1 install --lockfile-only", "bun install"),
+		"yarn 1": node("npx --yes yarn@1 install", "yarn install"), "yarn 4": node(lockYarn, "yarn install"),
+		"uv": python("uv"), "poetry": python("poetry"),
+		"go.sum": {unsummed, "go.mod", "", "", "5", "example.com/lib", "go mod tidy"},
+		"vendor": {vendored, "go.mod", "v1.0.0", "v1.1.0", "5", "example.com/lib", "go mod vendor"},
+		"bundler": {app{image: "ruby:3.4", prepare: lockGems,
+			files: map[string]string{"Gemfile": "gem \"rack\"\n#", "config.ru": ""}},
+			"Gemfile", "#", `gem "puma"`, "2", "puma", "bundle install"},
+		"composer": {app{image: "composer:2", prepare: "composer update --no-install --no-audit",
+			files: map[string]string{"composer.json": composerWith("me/old", "index.php", ""), "index.php": ""}},
+			"composer.json", `"me/old"`, "\n\"me/new\"", "2", "me/new", "composer update"},
+		"cargo": {app{image: "rust:1-trixie", prepare: "cargo generate-lockfile",
+			files: map[string]string{"Cargo.toml": cargo + "[dependencies]\n#", "src/main.rs": "fn main() {}",
+				"words/Cargo.toml": strings.Replace(cargo, "hello", "words", 1), "words/src/lib.rs": ""}}, "Cargo.toml", "#",
+			`words = { path = "words" }`, "6", "words", "cargo update"},
+	}
+}
+
+func TestDockerOutdatedLocksNameFileLineAndFix(t *testing.T) {
+	b, _ := newBuilder(t)
+	for name, c := range outdatedApps(t) {
+		t.Run(name, func(t *testing.T) {
+			dir := c.app.tree(t)
+			fixture.WriteFile(t, filepath.Join(dir, c.file), strings.Replace(c.app.files[c.file], c.old, c.changed, 1))
+			_, err := b.Build(t.Context(), builder.Request{App: "shop", Dir: dir, Config: c.app.redacted(), Log: t.Output()})
+			e, ok := errors.AsType[*cluster.Error](err)
+			if !ok || !strings.HasPrefix(e.Message, c.file+" line "+c.line+":") ||
+				!strings.Contains(e.Message, " "+c.name+" ") || !strings.Contains(e.Hint, c.fix) {
+				t.Errorf("got %#v, want line %s, %s and %s", err, c.line, c.name, c.fix)
+			}
+		})
+	}
+}
