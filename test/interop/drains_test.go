@@ -19,7 +19,7 @@ import (
 	"paas/server/observe/logdrain"
 )
 
-func sendTo(t *testing.T, address string, lines ...drain.Line) {
+func sendTo(t *testing.T, address string, lines ...logdrain.Line) {
 	t.Helper()
 	target, err := logdrain.New(&cluster.DrainTarget{URL: address}, loopback)
 	if err != nil {
