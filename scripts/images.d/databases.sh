@@ -1,12 +1,6 @@
 # Test images of the databases. Sourced by scripts/images.
 # shellcheck shell=bash
 
-# Raise the revision with each change of this file, so that machines with older images build them again.
-database_revision=3
-keep_database() {
-  keep "$1" && [ "$(docker image inspect -f '{{index .Config.Labels "paas.test.revision"}}' "$1")" = $database_revision ]
-}
-
 # database_base USER HOME PACKAGES prints the start of a Dockerfile with the user and the programs of an official image.
 # Debian 13 has the versions. LLVM is removed for its size, so Postgres has no JIT. paas replaces the entrypoint.
 database_base() {
@@ -22,7 +16,6 @@ RUN echo $1:x:999: >>/etc/group && echo $1:x:999:999::$2:/bin/sh >>/etc/passwd \
  && printf '#!/bin/sh\\nexec "\$@"\\n' >/usr/local/bin/docker-entrypoint.sh && chmod 755 /usr/local/bin/docker-entrypoint.sh \\
  && install -d -o $1 -g $1 -m 1777 $2
 ENTRYPOINT ["docker-entrypoint.sh"]
-LABEL paas.test.revision=$database_revision
 D
 }
 
@@ -39,7 +32,7 @@ D
 }
 
 make_postgres() {
-  keep_database postgres:17-trixie && return
+  keep postgres:17-trixie && return
   make_trixie
   build postgres:17-trixie <<D
 $(postgres_base 17 /var/lib/postgresql/data)
@@ -51,7 +44,7 @@ D
 # No release of Debian has Postgres 18. The official image has PostgreSQL's package source; here a local one offers
 # conda-forge's pgvector under the same package name. It has no PostGIS.
 make_postgres18() {
-  keep_database postgres:18-trixie && return
+  keep postgres:18-trixie && return
   make_trixie
   local root=$work/ctx/18 package=$work/pgvector/usr/lib/postgresql/18
   micromamba create -q -y -p "$root" --relocate-prefix /usr/lib/postgresql/18 --override-channels -c conda-forge postgresql=18 pgvector >/dev/null
@@ -81,7 +74,7 @@ valkey_base() {
 }
 
 make_valkey() {
-  keep_database valkey/valkey:8 && return
+  keep valkey/valkey:8 && return
   make_trixie
   build valkey/valkey:8 <<D
 $(valkey_base)
@@ -90,7 +83,7 @@ D
 }
 
 make_valkey9() { # no release of Debian has it
-  keep_database valkey/valkey:9 && return
+  keep valkey/valkey:9 && return
   make_trixie
   micromamba create -q -y -p "$work/ctx/9" --relocate-prefix /opt/valkey --override-channels -c conda-forge valkey-server=9 >/dev/null
   build valkey/valkey:9 <<D
@@ -101,7 +94,7 @@ D
 }
 
 make_mariadb() {
-  keep_database mariadb:11.8 && return
+  keep mariadb:11.8 && return
   make_trixie
   build mariadb:11.8 <<D
 $(database_base mysql /run/mysqld mariadb-server)
