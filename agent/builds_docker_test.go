@@ -10,13 +10,14 @@ import (
 	"github.com/google/nftables"
 
 	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 )
 
 // TestDockerFirewallHoldsForBuildsWhereNoAppsRun: a server without apps builds images all
 // the same.
 func TestDockerFirewallHoldsForBuildsWhereNoAppsRun(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("only root may write netfilter tables")
+		fixture.Missing(t, "only root may write netfilter tables")
 	}
 	h := newHost(t)
 	_, me := identities(t)

@@ -77,7 +77,7 @@ func TestClaimsOfAHostAreListed(t *testing.T) {
 // TestAStrangerOnTheNameKeepsNobodyFromWorking: any user of the host can take it.
 func TestAStrangerOnTheNameKeepsNobodyFromWorking(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("only root can be somebody else")
+		fixture.Missing(t, "only root can be somebody else")
 	}
 	id := cluster.ClusterID(identity.NewID())
 	squatter := make(chan *net.UnixListener)

@@ -20,6 +20,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 )
 
 // keeper is a replica that counts its starts in its volume, and says how often.
@@ -173,7 +174,7 @@ func TestDockerAVolumeWithARepeatedIDIsAnotherOne(t *testing.T) {
 // TestDockerAnEmptyVolumeIsUsedOnlyIfItsAppEmptiedIt needs access to Docker's data directory.
 func TestDockerAnEmptyVolumeIsUsedOnlyIfItsAppEmptiedIt(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("only root sees the directories of volumes")
+		fixture.Missing(t, "only root sees the directories of volumes")
 	}
 	h, ctx := newHost(t), t.Context()
 	a := h.keeper("a-1", "fresh")

@@ -13,13 +13,14 @@ import (
 
 	"paas/builder/cgroup"
 	"paas/cluster"
+	"paas/internal/testutil/fixture"
 )
 
 // limited is a harness whose engine can limit build steps.
 func limited(t *testing.T, change func(*Config)) *harness {
 	t.Helper()
 	if err := CheckLimits(t.Context()); err != nil {
-		t.Skip(err)
+		fixture.Missing(t, "%v", err)
 	}
 	return newHarness(t, change)
 }

@@ -44,7 +44,7 @@ func (s *sender) ask(host string, port uint16) string {
 // that it does not, which is what a build step is.
 func TestDockerFirewallTellsBuildsFromContainers(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("only root may write netfilter tables")
+		fixture.Missing(t, "only root may write netfilter tables")
 	}
 	d := newEngine(t)
 	private, offered := answering(t), answering(t)
@@ -92,7 +92,7 @@ func TestDockerFirewallTellsBuildsFromContainers(t *testing.T) {
 // the host, while the loop runs.
 func TestDockerFirewallKnowsContainersBeforeTheyRun(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("only root may write netfilter tables")
+		fixture.Missing(t, "only root may write netfilter tables")
 	}
 	d := newEngine(t)
 	private := answering(t)

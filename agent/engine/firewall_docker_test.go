@@ -39,7 +39,7 @@ func refused(said string) bool {
 // TestDockerFirewallKeepsTheHostOutOfReach asks from a real container of the cluster.
 func TestDockerFirewallKeepsTheHostOutOfReach(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("only root may write netfilter tables")
+		fixture.Missing(t, "only root may write netfilter tables")
 	}
 	d := newEngine(t)
 	private, offered := answering(t), answering(t)
@@ -143,10 +143,10 @@ func metadataServer(t *testing.T, id cluster.ClusterID, address string) {
 // the refusal is the table's and not the route's.
 func TestDockerFirewallRefusesMetadataOnTheWayThrough(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("only root may make network namespaces")
+		fixture.Missing(t, "only root may make network namespaces")
 	}
 	if _, err := exec.LookPath("ip"); err != nil {
-		t.Skip("iproute2 is not installed")
+		fixture.Missing(t, "iproute2 is not installed")
 	}
 	const address = mockMetadata
 	d := newEngine(t)
@@ -180,7 +180,7 @@ func TestDockerFirewallRefusesMetadataOnTheWayThrough(t *testing.T) {
 
 func TestDockerFirewallWithManyPorts(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("only root may write netfilter tables")
+		fixture.Missing(t, "only root may write netfilter tables")
 	}
 	d := newEngine(t)
 	f := NewFirewall(d.cluster, nil, d, slog.New(slog.DiscardHandler))

@@ -18,7 +18,7 @@ import (
 
 func TestDockerBuildRulesExpireWithoutAnAgent(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("only root may write netfilter tables")
+		fixture.Missing(t, "only root may write netfilter tables")
 	}
 	d, port := newEngine(t), answering(t)
 	f := NewFirewall(d.cluster, nil, d, slog.New(slog.DiscardHandler))

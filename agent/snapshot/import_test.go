@@ -15,6 +15,8 @@ import (
 	"testing"
 	"testing/iotest"
 	"time"
+
+	"paas/internal/testutil/fixture"
 )
 
 func shell(t *testing.T, dir, line string) string {
@@ -159,7 +161,7 @@ func TestImportCompletesAndReportsWhatAnArchiveLacks(t *testing.T) {
 func TestImportReportsAFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=4k"); err != nil {
-		t.Skipf("cannot mount a small file system: %v", err)
+		fixture.Missing(t, "cannot mount a small file system: %v", err)
 	}
 	defer func() { _ = syscall.Unmount(dir, 0) }() // otherwise the removal of dir fails
 	if _, err := Import(dir, bytes.NewReader(archiveOf(t, tar.Header{Name: "a"}, tar.Header{Name: "b"})), nil); !errors.Is(err, ErrDiskFull) {

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"paas/internal/testutil/fixture"
 )
 
 // realGroups mounts version 2 of control groups, which a kernel has beside version
@@ -22,7 +24,7 @@ func realGroups(t *testing.T) *Group {
 	t.Helper()
 	root := t.TempDir()
 	if err := unix.Mount("none", root, "cgroup2", 0, ""); err != nil {
-		t.Skipf("mount cgroup2: %v", err)
+		fixture.Missing(t, "mount cgroup2: %v", err)
 	}
 	t.Cleanup(func() { _ = unix.Unmount(root, unix.MNT_DETACH) })
 	test, err := os.MkdirTemp(root, "paastest")

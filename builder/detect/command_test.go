@@ -8,6 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"paas/internal/testutil/fixture"
 )
 
 func TestArgv(t *testing.T) {
@@ -52,7 +54,7 @@ func TestArgv(t *testing.T) {
 // same line.
 func TestArgvMeansWhatTheShellMeans(t *testing.T) {
 	if _, err := exec.LookPath("/bin/sh"); err != nil {
-		t.Skip("no /bin/sh")
+		fixture.Missing(t, "no /bin/sh")
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		line := "printf '<%s>' " + rapid.StringMatching(`[a-z ='"#~$*\\|;-]{0,12}`).Draw(t, "line")

@@ -7,11 +7,13 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"paas/internal/testutil/fixture"
 )
 
 func TestLibrariesAreOptional(t *testing.T) {
 	if runtime.GOOS == "windows" {
-		t.Skip("needs a shell")
+		fixture.Missing(t, "needs a shell")
 	}
 	checkPlans(t, map[string]planned{
 		"Prisma": {nodeTree(`"start": "node a.js"`, `"dependencies": {"@prisma/client": "7"}`),

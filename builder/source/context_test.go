@@ -331,7 +331,7 @@ func TestArchive(t *testing.T) {
 // TestArchiveAgreesWithGit asks git what it would take.
 func TestArchiveAgreesWithGit(t *testing.T) {
 	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip("no git")
+		fixture.Missing(t, "no git")
 	}
 	files := map[string]string{}
 	for _, name := range []string{"a", "b", "a.txt", "d/a", "d/b.txt", "d/e/a", "d/e/c.txt", "e/a", "e/f/g", "foo/bar", "x/foo/bar", "!a", "#b", "q1", "q22"} {

@@ -39,7 +39,7 @@ DPkg::Inhibit-Shutdown "false";
 
 func TestRealAptInstallsOnceItsLockIsFree(t *testing.T) {
 	if _, err := exec.LookPath("apt-get"); err != nil {
-		t.Skip("apt-get is not installed")
+		fixture.Missing(t, "apt-get is not installed")
 	}
 	for _, name := range []string{"/var/lib/apt/lists/lock", "/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock", "/var/cache/apt/archives/lock"} {
 		root := privateApt(t)

@@ -16,6 +16,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"paas/internal/testutil/browser"
+	"paas/internal/testutil/fixture"
 )
 
 func TestMain(m *testing.M) {
@@ -159,7 +160,7 @@ func TestPagesAreAccessible(t *testing.T) {
 // The browser has no routing socket. With one, containers of other tests would abort its requests.
 func TestTheBrowserWatchesNoInterfaces(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("only root can hide interfaces from it")
+		fixture.Missing(t, "only root can hide interfaces from it")
 	}
 	s := newSite(t, 3, 4, 8)
 	s.open("/", "light", 1280)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -351,4 +352,14 @@ func (m *member) rss() int64 {
 	}
 	kib, _ := strconv.ParseInt(found[1], 10, 64)
 	return kib << 10
+}
+
+// loadImage copies an image of this machine to the leader.
+func (f *fleet) loadImage(name string) {
+	f.t.Helper()
+	load := f.bed.command("exec", f.leader().index, "docker", "load")
+	if said, err := exec.Command("sh",
+		append([]string{"-c", `docker save "$0" | "$@"`, name}, load...)...).CombinedOutput(); err != nil {
+		f.t.Fatalf("%v: %s", err, said)
+	}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"paas/internal/testutil/fixture"
 )
 
 // composeShop has a web app, a worker, Postgres, Valkey, a migration and a config file. The worker writes to both
@@ -131,7 +133,7 @@ func (f *fleet) checkExport() {
 	f.must(dir, "plan", "--exit-code")
 	compose, err := exec.Command("../../scripts/host", "compose").Output()
 	if err != nil {
-		f.t.Skipf("the rest of this drill needs micromamba, to install Docker Compose: %v", err)
+		fixture.Missing(f.t, "the rest of this drill needs micromamba, to install Docker Compose: %v", err)
 	}
 	if _, errs, code := f.run(dir, "", strings.TrimSpace(string(compose)), "config", "--quiet"); code != 0 {
 		f.t.Errorf("Docker Compose refuses the export: %s\n%s", errs, file)

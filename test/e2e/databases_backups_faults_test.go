@@ -15,28 +15,6 @@ import (
 	"paas/internal/testutil/heldport"
 )
 
-// told runs paas, requires it to succeed, and returns all its output.
-func (h *host) told(args ...string) string {
-	h.t.Helper()
-	out, errs, code := h.paas(h.home, args...)
-	if code != 0 {
-		h.t.Fatalf("paas %s: exit %d\n%s%s", strings.Join(args, " "), code, out, errs)
-	}
-	return out + errs
-}
-
-// prints waits until a command prints a text.
-func (h *host) prints(want string, args ...string) {
-	h.t.Helper()
-	h.await(want, 90*time.Second, func() string {
-		if out, errs, _ := h.paas(h.home, args...); !strings.Contains(out+errs, want) {
-			<-time.After(300 * time.Millisecond)
-			return "got " + out + errs
-		}
-		return ""
-	})
-}
-
 // measured waits until a query finds a series of an app.
 func (h *host) measured(query, app string) {
 	h.t.Helper()
@@ -163,14 +141,4 @@ func TestFaultVolumeCopies(t *testing.T) {
 	contains(t, "the notes", sh("cmp /data/large /restore/large && cat /restore/note /clone/note /data/note"),
 		"first\nsecond\nsecond")
 	sh("ahead=$(($(wc -l </restore/a) - $(wc -l </restore/b))); [ $ahead = 0 -o $ahead = 1 ]")
-}
-
-// loadImage copies an image of this machine to the leader.
-func (f *fleet) loadImage(name string) {
-	f.t.Helper()
-	load := f.bed.command("exec", f.leader().index, "docker", "load")
-	if said, err := exec.Command("sh",
-		append([]string{"-c", `docker save "$0" | "$@"`, name}, load...)...).CombinedOutput(); err != nil {
-		f.t.Fatalf("%v: %s", err, said)
-	}
 }

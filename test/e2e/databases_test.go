@@ -116,3 +116,25 @@ func (h *host) kill(app string) {
 		h.t.Fatal(said)
 	}
 }
+
+// told runs paas, requires it to succeed, and returns all its output.
+func (h *host) told(args ...string) string {
+	h.t.Helper()
+	out, errs, code := h.paas(h.home, args...)
+	if code != 0 {
+		h.t.Fatalf("paas %s: exit %d\n%s%s", strings.Join(args, " "), code, out, errs)
+	}
+	return out + errs
+}
+
+// prints waits until a command prints a text.
+func (h *host) prints(want string, args ...string) {
+	h.t.Helper()
+	h.await(want, 90*time.Second, func() string {
+		if out, errs, _ := h.paas(h.home, args...); !strings.Contains(out+errs, want) {
+			<-time.After(300 * time.Millisecond)
+			return "got " + out + errs
+		}
+		return ""
+	})
+}

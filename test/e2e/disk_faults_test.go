@@ -27,7 +27,7 @@ type loopDisk struct {
 func newLoopDisk(t testing.TB, megabytes, files int) *loopDisk {
 	t.Helper()
 	if os.Geteuid() != 0 {
-		t.Skip("mounting needs root")
+		fixture.Missing(t, "mounting needs root")
 	}
 	top := t.TempDir()
 	d := &loopDisk{t: t, img: filepath.Join(top, "disk.img"), dir: filepath.Join(top, "disk")}

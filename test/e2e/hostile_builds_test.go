@@ -135,7 +135,7 @@ func asking(host, port string) string {
 // the same bridge is answered, before and after.
 func (e *hostile) walls(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("only root may write netfilter tables")
+		fixture.Missing(t, "only root may write netfilter tables")
 	}
 	private := newCanary(t)
 	const gate = "$(ip route | awk '/default/ {print $3}')"

@@ -109,7 +109,7 @@ func (f *fleet) checkTCPPort() {
 
 func (f *fleet) checkDatabasePort() {
 	if _, err := exec.LookPath("psql"); err != nil {
-		f.t.Skip("the rest of this drill needs psql")
+		fixture.Missing(f.t, "the rest of this drill needs psql")
 	}
 	f.loadImage("postgres:17-trixie")
 	defer f.logsIfFailed("db")

@@ -4,39 +4,8 @@ package e2e
 
 import (
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"strings"
 	"testing"
-	"time"
 )
-
-const minioSecret = "secret-of-the-test"
-
-// startMinIOOutside runs MinIO on host 0, and returns the URL of its bucket.
-func (f *fleet) startMinIOOutside() string {
-	const address = "10.77.0.254:7070"
-	programs, err := exec.Command("../../scripts/host", "interop").Output()
-	if err != nil {
-		f.t.Fatalf("scripts/host interop: %v", err)
-	}
-	dir := f.t.TempDir()
-	cmd := f.command(f.t.Context(), "env", "MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_ROOT_USER=tester", "MINIO_ROOT_PASSWORD="+minioSecret,
-		filepath.Join(strings.TrimSpace(string(programs)), "conda/bin/minio"), "server", "--address", address, dir)
-	if err = os.Mkdir(filepath.Join(dir, "backups"), 0o755); err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
-		f.t.Fatal(err)
-	}
-	f.t.Cleanup(func() { _ = cmd.Wait() })
-	f.await("MinIO is ready", time.Minute, func() string {
-		_, errs, _ := f.shell(dir, "curl -fsS --noproxy '*' http://"+address+"/minio/health/cluster")
-		return errs
-	})
-	return "http://" + address + "/backups"
-}
 
 // markedKind has the statements that keep a list of marks in one kind of database.
 type markedKind struct {

@@ -23,7 +23,7 @@ func TestFaultRouterFlood(t *testing.T) { compareWithHAProxy(t, "flood") }
 // the agent and the delivery of request logs. HAProxy forwards to the same container.
 func compareWithHAProxy(t *testing.T, scenario string, flags ...string) {
 	if _, err := exec.LookPath("haproxy"); err != nil {
-		t.Skip("needs HAProxy; run: scripts/host peers")
+		fixture.Missing(t, "needs HAProxy; run: scripts/host peers")
 	}
 	peers := filepath.Join(t.TempDir(), "peers")
 	fixture.Run(t, exec.Command("go", "build", "-o", peers, "../peers"))

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"paas/internal/testutil/fixture"
 )
 
 // bed is a test bed of hosts with engines and networks of their own: see
@@ -30,7 +32,7 @@ func newBed(t testing.TB, kind, n, flags string) *bed {
 		t.Fatal(err)
 	}
 	if os.Geteuid() != 0 {
-		t.Skip("the test bed needs root")
+		fixture.Missing(t, "the test bed needs root")
 	}
 	b := &bed{script: script, id: kind + os.Getenv("TESTBED_ID")}
 	if _, err := os.Stat("/run/testbed-" + b.id); err == nil {

@@ -35,7 +35,7 @@ networks: {other: {}}
 func TestFaultUDP(t *testing.T) {
 	dnsmasq, _ := exec.LookPath("dnsmasq")
 	if _, err := exec.LookPath("dig"); err != nil || dnsmasq == "" {
-		t.Skip("this drill needs dig and dnsmasq")
+		fixture.Missing(t, "this drill needs dig and dnsmasq")
 	}
 	f, dir := newFleet(t, plan{kind: "udp", servers: 1, agents: 1}), t.TempDir()
 	f.loadImage("busybox:latest")

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paas/internal/testutil/await"
+	"paas/internal/testutil/fixture"
 )
 
 // The Docker tests of the agent run the program of this machine's architecture.
@@ -16,7 +17,7 @@ func TestProgramsSleepUnderEmulation(t *testing.T) {
 		"amd64": {"qemu-x86_64-static", "pause("}, "arm64": {"qemu-aarch64-static", "ppoll("},
 	} {
 		if _, err := exec.LookPath(c.emulator); err != nil {
-			t.Skip("needs qemu-user-static")
+			fixture.Missing(t, "needs qemu-user-static")
 		}
 		file := filepath.Join(t.TempDir(), "pause")
 		program, err := Program(arch)
