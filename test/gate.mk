@@ -1,0 +1,18 @@
+# What "make test-full" adds to "make test". Together they must take less than 35 minutes on 2 cores.
+
+# "check" has a low priority, and takes the CPU time that the tests leave.
+test-rest: build
+	@scripts/host test
+	$(MAKE) --no-print-directory -j2 gate-checks gate-tests
+
+gate-checks: check provider
+	"$$(scripts/host actionlint)"
+
+# The browser does not run beside Docker's tests, whose new interfaces can abort its requests.
+gate-tests:
+	MAKEFLAGS=--no-print-directory $(MAKE) -j1 slow race RACE='./store ./router/...'
+	MAKEFLAGS=--no-print-directory $(MAKE) -j2 dashboard-test simulate SEEDS=1-2
+	MAKEFLAGS=--no-print-directory $(MAKE) -j1 docker-test e2e SKIP='$(NIGHTLY_E2E)'
+
+# NIGHTLY_E2E are the end-to-end tests that only "make nightly" runs. Unit tests cover their logic.
+NIGHTLY_E2E = TestMCPClientRepairsADeployment|TestReleaseThatCrashesLaterIsRolledBack|TestLogsOfAFlood|TestHungReplica|TestFailingCanaryIsRolledBack|TestGoGitPushes|TestClusterDocument|TestGitLFSPushes
