@@ -1,0 +1,22 @@
+name: Gate
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  gate:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # tests read released commits
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/in-debian .ci/run
