@@ -22,12 +22,12 @@ var (
 // documents are all pages for users and developers, by their paths from here.
 func documents(t *testing.T) map[string]string {
 	t.Helper()
-	files, err := filepath.Glob("../docs/*.md")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no documents: %v", err)
+	files := []string{"../README.md", "../CONTRIBUTING.md", "../SECURITY.md", "../llms.txt", "../docs/README.md"}
+	for _, page := range docs.All() {
+		files = append(files, "../docs/"+page.File)
 	}
 	all := map[string]string{}
-	for _, file := range append(files, "../README.md", "../CONTRIBUTING.md", "../llms.txt") {
+	for _, file := range files {
 		text := fixture.ReadFile(t, file)
 		all[file] = string(text)
 	}
@@ -52,8 +52,7 @@ var (
 	heading = regexp.MustCompile(`(?m)^#+ (.*)$`)
 )
 
-// TestDocumentsLinkToPages follows every link to a file or heading of the repository, and
-// finds each page of docs in the README.
+// TestDocumentsLinkToPages follows every link to a file or heading of the repository.
 func TestDocumentsLinkToPages(t *testing.T) {
 	all := documents(t)
 	for file, text := range all {
@@ -69,9 +68,6 @@ func TestDocumentsLinkToPages(t *testing.T) {
 			if anchor != "" && !hasHeading(all[to], anchor) {
 				t.Errorf("%s links to %s, which is no heading", file, found[1])
 			}
-		}
-		if name, ok := strings.CutPrefix(file, "../docs/"); ok && !strings.Contains(all["../README.md"], "(docs/"+name+")") {
-			t.Errorf("the README does not name docs/%s", name)
 		}
 	}
 }

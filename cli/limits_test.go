@@ -14,7 +14,7 @@ import (
 func TestManualHasTheCodesNumbers(t *testing.T) {
 	l, days := router.Limits{}.WithDefaults(), int(identity.NodeLife.Hours()/24)
 	want := map[string][]string{
-		"limits.md": {
+		"reference/limits.md": {
 			fmt.Sprintf("TLS handshake | %g s", l.Handshake.Seconds()),
 			fmt.Sprintf("Time to send headers | %g s", l.Header.Seconds()),
 			fmt.Sprintf("Header size | %d KiB", l.HeaderBytes>>10),
@@ -29,11 +29,11 @@ func TestManualHasTheCodesNumbers(t *testing.T) {
 			fmt.Sprintf("environment variable | %d KiB", cluster.MaxConfigValueBytes>>10),
 			fmt.Sprintf("all variables insert | %d MiB", cluster.MaxExpansionBytes>>20),
 		},
-		"cluster.md": {
+		"operate/cluster.md": {
 			fmt.Sprintf("After %g s without a heartbeat", mesh.NodeLease.Seconds()),
 			fmt.Sprintf("valid for %d days and renewed after %d", days, days*2/3),
 		},
-		"processes.md": {
+		"apps/processes.md": {
 			fmt.Sprintf("has %g s to pass", cluster.DefaultBootLimit.Seconds()),
 			fmt.Sprintf("every %g s with a timeout of %g s", cluster.DefaultCheckInterval.Seconds(), cluster.DefaultCheckTimeout.Seconds()),
 			fmt.Sprintf("after %d consecutive failures", cluster.DefaultCheckFailures),
@@ -41,7 +41,7 @@ func TestManualHasTheCodesNumbers(t *testing.T) {
 		},
 	}
 	for _, rule := range cluster.DefaultAlertRules() {
-		want["alerts.md"] = append(want["alerts.md"], "`"+string(rule.Name)+"`")
+		want["operate/monitoring.md"] = append(want["operate/monitoring.md"], "`"+string(rule.Name)+"`")
 	}
 	pages := documents(t)
 	for page, texts := range want {

@@ -51,11 +51,16 @@ func writeManual(in *command.Invocation, dir string) error {
 // manColumns fits the text of a man page, which is indented, on 80 columns.
 const manColumns = 72
 
-// manTopics returns the names of the help topics and of the manual's pages, sorted.
+// manTopics returns the names of the help topics and of the manual's pages, with their aliases, sorted.
 func manTopics() []string {
 	names := manual.Topics()
 	for _, page := range docs.All() {
 		names = append(names, strings.TrimSuffix(page.Ref, ".md"))
+	}
+	for alias := range docs.Aliases() {
+		if name, isPage := strings.CutSuffix(alias, ".md"); isPage {
+			names = append(names, name)
+		}
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

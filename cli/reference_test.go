@@ -29,8 +29,9 @@ func TestReferencesAreCurrent(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]string{
-		"commands.md": commandReference(), "paas-toml.md": manifestReference(), "metrics.md": metricsReference(),
-		"error-codes.md": codeReference(), "paas.schema.json": string(jsonSchema) + "\n", "../llms.txt": llmsIndex(),
+		"reference/commands.md": commandReference(), "reference/paas-toml.md": manifestReference(),
+		"reference/metrics.md": metricsReference(), "reference/error-codes.md": codeReference(),
+		"paas.schema.json": string(jsonSchema) + "\n", "../llms.txt": llmsIndex(),
 	} {
 		file := filepath.Join("..", "docs", name)
 		if os.Getenv("UPDATE") != "" {
@@ -51,7 +52,7 @@ func llmsIndex() string {
 	for _, group := range docs.Index() {
 		text += "\n## " + group.Title + "\n\n"
 		for _, page := range group.Pages {
-			text += fmt.Sprintf("- [%s](docs/%s)\n", page.Title, page.Ref)
+			text += fmt.Sprintf("- [%s](docs/%s): %s\n", page.Title, page.File, page.Questions)
 		}
 	}
 	return text
@@ -101,7 +102,11 @@ func commandReference() string {
 	var b strings.Builder
 	b.WriteString("# Command reference\n\n" + generatedMark + "See [CLI](cli.md) for contexts, scripting and exit codes.\n\n" +
 		"## Common flags\n\n`--context` applies to commands that need a server, and `--app` and `--remote` to those that need an app.\n")
-	b.WriteString(flagTable(slices.Concat(command.AppFlags(), command.ServerFlags(), command.BaseFlags())))
+	common := slices.Concat(command.AppFlags(), command.ServerFlags(), command.BaseFlags())
+	isCommon := func(f cli.Flag) bool {
+		return slices.ContainsFunc(common, func(c cli.Flag) bool { return c.String() == f.String() })
+	}
+	b.WriteString(flagTable(common))
 	each(verbs(), func(v *command.Verb) {
 		if v.Hidden {
 			return
@@ -119,7 +124,8 @@ func commandReference() string {
 		}
 		b.WriteString("\n\n    " + strings.Join(v.Examples, "\n    ") + "\n")
 		if len(v.Verbs) == 0 {
-			b.WriteString(flagTable(v.Flags))
+			implied := slices.DeleteFunc(v.AllFlags()[len(v.Flags):], isCommon)
+			b.WriteString(flagTable(slices.Concat(v.Flags, implied)))
 		}
 	})
 	return b.String()
@@ -140,7 +146,7 @@ check = { path = "/healthz" }
 worker = "bin/work"
 ` + "```" + `
 
-For completion in editors, save the [JSON Schema](paas.schema.json) with ` + "`paas help --schema > paas.schema.json`" + `, and make
+For completion in editors, save the [JSON Schema](../paas.schema.json) with ` + "`paas help --schema > paas.schema.json`" + `, and make
 ` + "`#:schema ./paas.schema.json`" + ` the first line of paas.toml.
 `
 
@@ -185,7 +191,7 @@ func describeKey(k schema.Key) string {
 	return text + " Example: `" + k.Example + "`"
 }
 
-const metricsIntroduction = `Query these with PromQL; see [Logs and metrics](logs-and-metrics.md#metrics). Values are in seconds and bytes.
+const metricsIntroduction = `Query these with PromQL; see [Monitoring](../operate/monitoring.md#metrics). Values are in seconds and bytes.
 
 | Prefix | Labels |
 |---|---|

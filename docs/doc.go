@@ -5,5 +5,5 @@ import "embed"
 
 // Pages holds the manual's Markdown files, and the files that they link to.
 //
-//go:embed *.md *.svg *.json
+//go:embed *.md */*.md *.svg *.json
 var Pages embed.FS

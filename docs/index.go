@@ -1,37 +1,39 @@
 package docs
 
 import (
-	"slices"
+	_ "embed" // for contents
 	"strings"
 )
+
+//go:embed README.md
+var contents string
 
 // Group is a part of the table of contents.
 type Group struct {
 	Title string
-	Pages []Section
+	Pages []Entry
 }
 
-// Index returns every page once, in the order in which a new user needs them. Pages without a group come last, as the
-// reference.
+// Entry is a page in the table of contents.
+type Entry struct {
+	Section
+	// Questions are those that the page answers, on one line.
+	Questions string
+}
+
+// Index returns the table of contents in README.md, which has every page once.
 func Index() (all []Group) {
-	rest := All()
-	for _, g := range []struct{ title, pages string }{
-		{"Get started", "tutorial concepts install dashboard production"},
-		{"Move in", "moving from-heroku from-coolify from-dokploy from-dokku from-caprover from-kamal from-compose"},
-		{"Deploy", "deploying rehearsals builds build-nodes static-sites environment-variables processes scaling apps"},
-		{"Automate", "projects compose sources github-app pipelines review-apps jobs ci terraform agents"},
-		{"Networking", "domains-and-tls router cache private-networking"},
-		{"Data", "databases volumes backups"},
-		{"Operate", "logs-and-metrics alerts users cluster settings tunnels upgrading security troubleshooting"},
-	} {
-		next := Group{Title: g.title}
-		for name := range strings.FieldsSeq(g.pages) {
-			if i := slices.IndexFunc(rest, func(s Section) bool { return s.Ref == name+".md" }); i >= 0 {
-				next.Pages = append(next.Pages, rest[i])
-				rest = slices.Delete(rest, i, i+1)
+	for _, part := range strings.Split(contents, "\n## ")[1:] {
+		title, list, _ := strings.Cut(part, "\n")
+		group := Group{Title: strings.TrimSpace(title)}
+		for line := range strings.Lines(list) {
+			_, link, _ := strings.Cut(line, "](")
+			file, questions, _ := strings.Cut(link, "):")
+			if page, ok := Open(file); ok {
+				group.Pages = append(group.Pages, Entry{page, strings.TrimSpace(questions)})
 			}
 		}
-		all = append(all, next)
+		all = append(all, group)
 	}
-	return append(all, Group{"Reference", rest})
+	return all
 }

@@ -41,10 +41,10 @@ func Search(query string) []Match {
 		return nil
 	}
 	var found []Match
-	for _, name := range fileNames() {
-		all := sections(name)
+	for _, file := range files() {
+		all := sections(file)
 		for _, s := range all {
-			if m, ok := match(stems, all[0].Title, s); ok && !slices.Contains(unsearched, name) {
+			if m, ok := match(stems, all[0].Title, s); ok && !slices.Contains(unsearched, all[0].Ref) {
 				found = append(found, m)
 			}
 		}

@@ -2,38 +2,63 @@ package docs
 
 import (
 	"io/fs"
+	"path"
+	"slices"
 	"strings"
 	"unicode"
 )
 
 // Section is a page of the manual, or a part of one.
 type Section struct {
-	// Ref is "cache.md" for a page, and "cache.md#cache-size" for a part.
-	Ref   string
+	// Ref is "router.md" for a page, and "router.md#rate-limits" for a part. It has no folder, so the names of pages
+	// must be unique.
+	Ref string
+	// File is the page's path in Pages, such as "network/router.md".
+	File  string
 	Title string
 	// Markdown includes the heading and all subsections.
 	Markdown string
 }
 
-// All returns all pages, sorted by file name.
+// All returns all pages, sorted by path.
 func All() []Section {
 	var pages []Section
-	for _, name := range fileNames() {
-		pages = append(pages, sections(name)[0])
+	for _, file := range files() {
+		pages = append(pages, sections(file)[0])
 	}
 	return pages
 }
 
-func fileNames() []string {
-	names, _ := fs.Glob(Pages, "*.md") // only a malformed pattern fails
-	return names
+// files returns the paths of all pages.
+func files() []string {
+	top, _ := fs.Glob(Pages, "[a-z]*.md") // only a malformed pattern fails
+	nested, _ := fs.Glob(Pages, "*/*.md")
+	return slices.Sorted(slices.Values(append(top, nested...)))
 }
 
-// Open returns the section with the reference ref. The ".md" is optional.
+// Open returns the section with a reference or an alias. The page's folder and the ".md" are optional.
 func Open(ref string) (Section, bool) {
 	page, anchor, _ := strings.Cut(strings.TrimPrefix(ref, "docs/"), "#")
-	page = strings.TrimSuffix(page, ".md") + ".md"
-	for i, s := range sections(page) {
+	page, anchor = resolve(strings.TrimSuffix(page, ".md")+".md", anchor)
+	for _, file := range files() {
+		if file == page || path.Base(file) == page {
+			return find(file, anchor)
+		}
+	}
+	return Section{}, false
+}
+
+// Locate converts the target of a relative link in s to a path in Pages, with its anchor. The result begins with "../"
+// if the link leaves the manual.
+func (s Section) Locate(target string) string {
+	if strings.HasPrefix(target, "#") {
+		return s.File + target
+	}
+	return path.Join(path.Dir(s.File), target)
+}
+
+func find(file, anchor string) (Section, bool) {
+	for i, s := range sections(file) {
 		if i == 0 && anchor == "" || Anchor(s.Title) == anchor {
 			return s, true
 		}
@@ -55,8 +80,8 @@ func Anchor(title string) string {
 }
 
 // sections returns a page and then its parts, or nil if the page does not exist.
-func sections(page string) []Section {
-	data, err := Pages.ReadFile(page)
+func sections(file string) []Section {
+	data, err := Pages.ReadFile(file)
 	if err != nil {
 		return nil
 	}
@@ -71,7 +96,8 @@ func sections(page string) []Section {
 		for end < len(lines) && (levels[end] == 0 || levels[end] > level) {
 			end++
 		}
-		s := Section{Ref: page, Title: strings.TrimSpace(lines[i][level:]), Markdown: strings.Join(lines[i:end], "")}
+		s := Section{Ref: path.Base(file), File: file, Title: strings.TrimSpace(lines[i][level:]),
+			Markdown: strings.Join(lines[i:end], "")}
 		if level > 1 {
 			s.Ref += "#" + Anchor(s.Title)
 		}

@@ -22,7 +22,7 @@ import (
 const (
 	authorityLife = 10 * 365 * 24 * time.Hour
 	// NodeLife is how long a node's certificate is good; it is renewed after two thirds
-	// of that (docs/cluster.md, "Add a node").
+	// of that (docs/operate/cluster.md, "Add a node").
 	NodeLife = 30 * 24 * time.Hour
 	hostLife = 90 * 24 * time.Hour
 	// skew lets a freshly made certificate be valid on a host whose clock is behind.

@@ -27,7 +27,7 @@ const (
 	ALPNTunnel  = "paas-tunnel/1"
 
 	// HeartbeatInterval is the time between an agent's heartbeats. A node is down after NodeLease plus Slack without
-	// one (docs/cluster.md, "Failure handling").
+	// one (docs/operate/cluster.md, "Failure handling").
 	HeartbeatInterval = time.Second
 	NodeLease         = 4 * time.Second
 )

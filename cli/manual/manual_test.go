@@ -45,16 +45,16 @@ func TestSectionEndsAtTheNextHeadingOfItsLevel(t *testing.T) {
 
 func TestSearchFindsEverydayTasks(t *testing.T) {
 	for query, want := range map[string]string{
-		"git push": "deploying.md", "roll back": "deploying.md#rollback", "migrations": "deploying.md#release-command-and-migrations",
+		"git push": "deploying.md", "roll back": "rollbacks.md#rollback", "migrations": "deploying.md#release-command-and-migrations",
 		"Zero-Downtime": "deploying.md#zero-downtime-deployments", "monorepo": "deploying.md#monorepos",
 		"environment variable": "environment-variables.md", "add a health check": "processes.md#health-checks",
 		"background worker": "processes.md#procfile-and-background-workers", "scale to zero": "scaling.md#scale-to-zero",
 		"add postgres":     "databases.md#add-a-postgres-database-to-an-app",
 		"restore database": "backups.md#restore-a-database-point-in-time-recovery-pitr",
-		"read only access": "users.md#read-only-access-to-a-single-app", "contractor": "users.md#read-only-access-to-a-single-app",
+		"read only access": "users-and-security.md#read-only-access-to-a-single-app", "contractor": "users-and-security.md#read-only-access-to-a-single-app",
 		"www redirect": "domains-and-tls.md#custom-domains-and-redirects", "password protect": "router.md#password-protection-basic-auth",
-		"rate limit": "router.md#rate-limits", "ci token": "ci.md", "uploads": "volumes.md", "api curl": "api.md#authentication",
-		"503": "troubleshooting.md#404-502-503-and-504-errors", "search logs": "logs-and-metrics.md#view-and-search-logs",
+		"rate limit": "router.md#rate-limits", "ci token": "ci.md#deploying-from-ci-with-oidc-or-a-token", "uploads": "volumes.md", "api curl": "api.md#authentication",
+		"503": "troubleshooting.md#404-502-503-and-504-errors", "search logs": "monitoring.md#view-and-search-logs",
 		"the": "", "": "", "xyzzy": "",
 	} {
 		got := ""
@@ -68,11 +68,11 @@ func TestSearchFindsEverydayTasks(t *testing.T) {
 }
 
 func TestText(t *testing.T) {
-	s := docs.Section{Ref: "cache.md#title", Markdown: `## Title
+	s := docs.Section{Ref: "router.md#title", File: "network/router.md", Markdown: `## Title
 
 <!-- hidden -->
 
-A **bold** [link](router.md#rate-limits), [another](https://example.com)
+A **bold** [link](../data/volumes.md#missing-data), [another](https://example.com)
 and [a local one](#cache-size).
 
 1. An item that is long enough to be wrapped
@@ -113,8 +113,8 @@ A bold link, another
       C: z
 
 See also
-    paas help router.md#rate-limits
-    paas help cache.md#cache-size
+    paas help volumes.md#missing-data
+    paas help router.md#cache-size
 `
 	if diff := cmp.Diff(want, Text(s, display.Style{}, 40)); diff != "" {
 		t.Error(diff)

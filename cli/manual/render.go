@@ -26,8 +26,7 @@ var (
 // Text formats s for a terminal with the given number of columns; 0 means a pipe. Code blocks are not wrapped, so
 // that they can be copied. Only the Markdown that the manual uses is supported.
 func Text(s docs.Section, style display.Style, columns int) string {
-	page, _, _ := strings.Cut(s.Ref, "#")
-	r := &renderer{style: style, width: maxWidth, page: page}
+	r := &renderer{style: style, width: maxWidth, section: s}
 	if columns > 0 {
 		r.width = min(columns, maxWidth)
 	}
@@ -45,11 +44,11 @@ func Text(s docs.Section, style display.Style, columns int) string {
 }
 
 type renderer struct {
-	style display.Style
-	width int
-	page  string
-	out   strings.Builder
-	links []string // references to other sections, in order of appearance
+	style   display.Style
+	width   int
+	section docs.Section
+	out     strings.Builder
+	links   []string // references to other sections, in order of appearance
 }
 
 // block writes the block that begins at lines[0], and returns its number of lines.
@@ -92,10 +91,7 @@ func (r *renderer) inline(text string) string {
 	text = linkRE().ReplaceAllStringFunc(text, func(link string) string {
 		m := linkRE().FindStringSubmatch(link)
 		label, target := m[1], m[2]
-		if strings.HasPrefix(target, "#") {
-			target = r.page + target
-		}
-		s, ok := docs.Open(target)
+		s, ok := docs.Open(r.section.Locate(target))
 		switch {
 		case ok && !slices.Contains(r.links, s.Ref):
 			r.links = append(r.links, s.Ref)

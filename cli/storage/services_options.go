@@ -17,7 +17,7 @@ import (
 
 const (
 	extensionsAbout = "With --extensions, paas builds an image with those packages on top of the official one, which needs\n" +
-		"access to apt.postgresql.org and deb.debian.org. Apps can then run CREATE EXTENSION vector or postgis.\n" +
+		"access to Debian's package mirrors and PostgreSQL's. Apps can then run CREATE EXTENSION vector or postgis.\n" +
 		"Standbys, restores and upgrades keep the extensions. They cannot be removed.\n\n" +
 		"CREATE EXTENSION postgis runs as the superuser, which PostGIS does not declare safe: a hostile app might\n" +
 		"gain control of its Postgres server. Only the user postgres can run ALTER EXTENSION postgis UPDATE."

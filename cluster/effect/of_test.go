@@ -195,7 +195,7 @@ func TestAnApprovalCoversOnlyItsEffects(t *testing.T) {
 }
 
 func TestTheManualHasTheTable(t *testing.T) {
-	text, err := os.ReadFile("../../docs/effects.md")
+	text, err := os.ReadFile("../../docs/apps/rollbacks.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -204,7 +204,7 @@ func TestTheManualHasTheTable(t *testing.T) {
 		r := table[kind]
 		row := fmt.Sprintf("\\| `%s` \\|[^|]+\\| %s \\| %s \\| %s \\|", kind, words[r.Unattended], words[r.Agent], words[r.Protected])
 		if !cluster.Pattern(row)().Match(text) {
-			t.Errorf("docs/effects.md lacks the row %s", row)
+			t.Errorf("docs/apps/rollbacks.md lacks the row %s", row)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func (h *host) refusedWith(want, dir, name string, args ...string) {
 	}
 }
 
-// TestCIJobsDeployWithoutAStoredSecret runs the steps of the workflows in docs/ci.md against fake issuers.
+// TestCIJobsDeployWithoutAStoredSecret runs the steps of the workflows in docs/automate/ci.md against fake issuers.
 func TestCIJobsDeployWithoutAStoredSecret(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)

@@ -15,7 +15,7 @@ import (
 	"paas/internal/testutil/fixture"
 )
 
-// TestClusterDocument starts the hosts that the tour in docs/cluster.md starts, and runs the
+// TestClusterDocument starts the hosts that the tour in docs/operate/cluster.md starts, and runs the
 // commands of the rest of the page, one after the other.
 func TestClusterDocument(t *testing.T) {
 	t.Parallel()
@@ -25,14 +25,15 @@ func TestClusterDocument(t *testing.T) {
 	f.follow(steps(rest), 12)
 }
 
-// clusterDocument is docs/cluster.md: the tour of a cluster, and all other sections.
+// clusterDocument is docs/operate/cluster.md: the tour of a cluster, and the other sections about nodes.
 func clusterDocument(t *testing.T) (tour, rest string) {
 	t.Helper()
-	before, tour, found := strings.Cut(document(t, filepath.Join("docs", "cluster.md")), "\n## Set up a high availability cluster\n")
+	before, tour, found := strings.Cut(document(t, "docs/operate/cluster.md"), "\n## Set up a high availability cluster\n")
 	if !found {
-		t.Fatal("docs/cluster.md has no tour of a cluster")
+		t.Fatal("docs/operate/cluster.md has no tour of a cluster")
 	}
 	tour, after, _ := strings.Cut(tour, "\n## ")
+	after, _, _ = strings.Cut(after, "\n## Cluster settings\n") // its examples need SSH and public DNS
 	return tour, before + "\n## " + after
 }
 

@@ -219,7 +219,7 @@ func apiFailure(text string) string {
 }
 
 func reportFailures(t *testing.T, failures map[string]int) {
-	manual := fixture.ReadFile(t, "../../docs/error-codes.md")
+	manual := fixture.ReadFile(t, "../../docs/reference/error-codes.md")
 	for _, kind := range slices.Sorted(maps.Keys(failures)) {
 		_, code, _ := strings.Cut(kind, " ")
 		if slices.Contains(expectedFailures, kind) && strings.Contains(string(manual), "`"+code+"`") {

@@ -21,7 +21,7 @@ import (
 //
 //	SERVICE$ COMMAND        runs a shell command in the service
 //	= TEXT                  is its output, with spaces for line breaks
-//	= TEXT | OTHER | ROW    is its output with Docker Compose and with paas, and the row of docs/compose.md that says so
+//	= TEXT | OTHER | ROW    is its output with Docker Compose and with paas, and the row of docs/reference/compose-keys.md that says so
 //	restart SERVICE         restarts the service
 //	up                      deploys the project again
 //	write FILE TEXT         replaces a file
@@ -129,8 +129,8 @@ func (c *composeCase) probe(service, command string, results []string) {
 	want := results[0]
 	if len(results) > 1 && c.compose == "" {
 		want = results[1]
-		if manual, err := os.ReadFile("../../docs/compose.md"); !strings.Contains(string(manual), "\n| "+results[2]) {
-			c.t.Errorf("docs/compose.md has no row %q (%v)", results[2], err)
+		if manual, err := os.ReadFile("../../docs/reference/compose-keys.md"); !strings.Contains(string(manual), "\n| "+results[2]) {
+			c.t.Errorf("docs/reference/compose-keys.md has no row %q (%v)", results[2], err)
 		}
 	}
 	c.await(command, 15*time.Second, func() string {

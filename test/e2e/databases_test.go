@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// TestDatabases runs the examples of docs/databases.md and docs/processes.md, and then works with their data.
+// TestDatabases runs the examples of docs/data/databases.md and docs/apps/processes.md, and then works with their data.
 func TestDatabases(t *testing.T) {
 	t.Parallel()
 	h := newServiceHost(t)
 	if err := os.CopyFS(filepath.Join(h.home, "scripts", "samples"), os.DirFS("../../scripts/samples")); err != nil {
 		t.Fatal(err)
 	}
-	h.typePage(h.home, "docs/databases.md")
-	h.typePage(h.home, "docs/processes.md")
+	h.typePage(h.home, "docs/data/databases.md")
+	h.typePage(h.home, "docs/apps/processes.md")
 	contains(t, "the owner of a copied file",
 		h.must(h.home, "exec", "-a", "guestbook", "web.1", "--", "stat", "-c", "%u:%g", "/tmp/package.json"), "1000:1000")
 	h.serves("https://guestbook.localhost/", "guest 1.")

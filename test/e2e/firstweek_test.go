@@ -11,21 +11,22 @@ import (
 	"testing"
 	"time"
 
+	"paas/docs"
 	"paas/internal/testutil/fixture"
 )
 
-// TestFirstWeek runs each command that the README and the pages of docs show after "$ ", in the order of the README's
-// table, and then the shell scripts. TestTutorial, TestClusterDocument and TestDatabases run the pages about other apps.
+// TestFirstWeek runs each command that the README and the pages of docs show after "$ ", in the order of the table of
+// contents, and then the shell scripts. TestTutorial, TestClusterDocument and TestDatabases run the pages about other apps.
 func TestFirstWeek(t *testing.T) {
 	t.Parallel()
-	h := newServiceHost(t) // it also removes the volume of docs/volumes.md
+	h := newServiceHost(t) // it also removes the volume of docs/data/volumes.md
 	dir := h.home
-	readme := document(t, "README.md")
 	pages := []string{"README.md"}
-	_, table, _ := strings.Cut(readme, "\n## Documentation\n")
-	for _, found := range regexp.MustCompile(`\((docs/[a-z-]+\.md)\)`).FindAllStringSubmatch(table, -1) {
-		if !slices.Contains([]string{"docs/cluster.md", "docs/databases.md", "docs/processes.md", "docs/tutorial.md"}, found[1]) {
-			pages = append(pages, found[1])
+	for _, group := range docs.Index() {
+		for _, page := range group.Pages {
+			if !slices.Contains([]string{"cluster.md", "databases.md", "processes.md", "tutorial.md"}, page.Ref) {
+				pages = append(pages, "docs/"+page.File)
+			}
 		}
 	}
 	typed := 0
@@ -41,7 +42,7 @@ func TestFirstWeek(t *testing.T) {
 	h.runScripts(dir)
 }
 
-// runScripts runs the scripts of docs/ci.md and docs/api.md with a deploy token, and without the user's login.
+// runScripts runs the scripts of docs/automate/ci.md and docs/reference/api.md with a deploy token, and without the user's login.
 func (h *host) runScripts(dir string) {
 	h.t.Helper()
 	token := strings.TrimSpace(h.must(dir, "token", "create", "pipeline", "--app", "blog"))
@@ -54,7 +55,7 @@ func (h *host) runScripts(dir string) {
 	if _, errs, code := h.run(checkout, "", "git", "clone", "-q", dir, "."); code != 0 {
 		h.t.Fatal(errs)
 	}
-	for _, page := range []string{"docs/ci.md", "docs/api.md"} {
+	for _, page := range []string{"docs/automate/ci.md", "docs/reference/api.md"} {
 		_, script, found := strings.Cut(document(h.t, page), "```sh\n")
 		script, _, _ = strings.Cut(script, "```")
 		out, errs, code := h.run(checkout, "", "env", "-i", "PATH="+os.Getenv("PATH"), "PAAS_TOKEN="+token, "PAAS_HOST="+h.listen,

@@ -10,12 +10,13 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
-	"os"
 	"path/filepath"
 	"regexp"
 	"runtime"
 	"strings"
 	"testing"
+
+	"paas/docs"
 )
 
 // rejectingFirewall has the shape of the rules in Oracle Cloud's Ubuntu images.
@@ -172,12 +173,12 @@ func TestFaultInstallBehindNAT(t *testing.T) {
 
 // guideCommand returns the arguments of the command in the guide to tunnels that begins with prefix.
 func guideCommand(t *testing.T, prefix string) string {
-	guide, err := os.ReadFile("../../docs/tunnels.md")
-	found := regexp.MustCompile(`(?m)^    (?:sudo )?paas (` + prefix + `.*)$`).FindSubmatch(guide)
+	guide, _ := docs.Open("install.md#cloudflare-tunnel-and-tailscale")
+	found := regexp.MustCompile(`(?m)^    (?:sudo )?paas (` + prefix + `.*)$`).FindStringSubmatch(guide.Markdown)
 	if found == nil {
-		t.Fatalf("the guide has no command %q: %v", prefix, err)
+		t.Fatalf("the guide has no command %q", prefix)
 	}
-	return string(found[1])
+	return found[1]
 }
 
 // startTunnel terminates TLS on the other host and forwards requests to the server's loopback, as Cloudflare and

@@ -24,7 +24,7 @@ import (
 	"paas/internal/testutil/heldport"
 )
 
-// TestListeners compares what the kernel says with the table in docs/security.md.
+// TestListeners compares what the kernel says with the table in docs/operate/users-and-security.md.
 func TestListeners(t *testing.T) {
 	t.Parallel()
 	t.Run("up", func(t *testing.T) {
@@ -55,7 +55,7 @@ func TestListeners(t *testing.T) {
 	})
 }
 
-// documented are the addresses of the table in docs/security.md, as the host was told them.
+// documented are the addresses of the table in docs/operate/users-and-security.md, as the host was told them.
 func documented(t *testing.T, h *host) []string {
 	t.Helper()
 	registry, _ := os.ReadFile(filepath.Join(h.data, "registry", "address")) // absent while it starts
@@ -73,9 +73,9 @@ func documented(t *testing.T, h *host) []string {
 		known["DATA/console.sock"] = "unix console.sock"
 	}
 	const calls = "--listen/udp" // not here: these hosts are on loopback, where nobody calls
-	page := fixture.ReadFile(t, filepath.Join("..", "..", "docs", "security.md"))
-	_, section, _ := strings.Cut(string(page), "\n## Ports and sockets")
-	section, _, _ = strings.Cut(section, "\n## ")
+	page := fixture.ReadFile(t, filepath.Join("..", "..", "docs", "operate", "users-and-security.md"))
+	_, section, _ := strings.Cut(string(page), "\n### Ports and sockets")
+	section, _, _ = strings.Cut(section, "\n##")
 	var out []string
 	for line := range strings.Lines(section) {
 		if !strings.HasPrefix(line, "| `") {
@@ -88,13 +88,13 @@ func documented(t *testing.T, h *host) []string {
 				continue
 			}
 			if known[name[1]] == "" {
-				t.Errorf("docs/security.md names a listener that this test does not know: %s", name[1])
+				t.Errorf("docs/operate/users-and-security.md names a listener that this test does not know: %s", name[1])
 			}
 			out = append(out, known[name[1]])
 		}
 	}
 	if len(out) != len(known) {
-		t.Errorf("docs/security.md names %d listeners, want %d", len(out), len(known))
+		t.Errorf("docs/operate/users-and-security.md names %d listeners, want %d", len(out), len(known))
 	}
 	slices.Sort(out)
 	return out
@@ -150,7 +150,7 @@ func listening(t *testing.T, pid int) []string {
 	return out
 }
 
-// unixName returns the name of a Unix socket in docs/security.md.
+// unixName returns the name of a Unix socket in docs/operate/users-and-security.md.
 func unixName(path string) string {
 	if strings.HasPrefix(path, "@paas/cluster/") {
 		return "@paas/cluster/ID"

@@ -15,7 +15,7 @@ import (
 	"paas/internal/testutil/fakes3"
 )
 
-// TestTutorial types the commands of docs/tutorial.md into a terminal, and requires each line of output that the page
+// TestTutorial types the commands of docs/start/tutorial.md into a terminal, and requires each line of output that the page
 // shows. docs/testing.md lists what replaces the server, the domains and the bucket. With -v, it prints all output.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
@@ -28,7 +28,7 @@ func TestTutorial(t *testing.T) {
 		t.Fatal(err)
 	}
 	local := strings.NewReplacer("https://s3.example.com", bucket.URL, "example.com", "example.localhost")
-	dir, all := h.home, steps(local.Replace(document(t, "docs/tutorial.md")))
+	dir, all := h.home, steps(local.Replace(document(t, "docs/start/tutorial.md")))
 	if len(all) < 25 {
 		t.Fatalf("only %d commands were found", len(all))
 	}

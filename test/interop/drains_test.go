@@ -98,7 +98,7 @@ func TestPrometheusEndsTheSeriesOfAStoppedReplica(t *testing.T) {
 }
 
 func TestPrometheusAcceptsTheScrapeJobOfTheManual(t *testing.T) {
-	_, config, _ := strings.Cut(readFile("../../docs/logs-and-metrics.md"), "```yaml\n")
+	_, config, _ := strings.Cut(readFile("../../docs/operate/monitoring.md"), "```yaml\n")
 	config, _, _ = strings.Cut(config, "```")
 	out, err := program(t, "usr/bin/promtool", "check", "config", "--syntax-only",
 		fixture.AddFile(t, t.TempDir(), "config.yml", config)).CombinedOutput()

@@ -24,7 +24,7 @@ type indexPage struct {
 	Groups  []group
 }
 
-// addressOf returns the URL for a reference such as "cache.md#cache-size".
+// addressOf returns the URL for a reference such as "router.md#rate-limits".
 func addressOf(ref string) string { return "/manual/" + strings.Replace(ref, ".md", "", 1) }
 
 func linkTo(s docs.Section) web.Link { return web.Link{Address: addressOf(s.Ref), Name: s.Title} }
@@ -33,7 +33,7 @@ func index() (all []group) {
 	for _, g := range docs.Index() {
 		next := group{Title: g.Title}
 		for _, page := range g.Pages {
-			next.Pages = append(next.Pages, linkTo(page))
+			next.Pages = append(next.Pages, linkTo(page.Section))
 		}
 		all = append(all, next)
 	}
@@ -55,11 +55,30 @@ func showIndex(_ context.Context, v *web.Visit) (*web.View, error) {
 }
 
 func showPage(_ context.Context, v *web.Visit) (*web.View, error) {
-	s, ok := docs.Open(v.Request.PathValue("page"))
+	name := v.Request.PathValue("page")
+	s, ok := docs.Open(name)
 	if !ok {
 		return nil, cluster.NotFound("page", "the manual has no such page").WithHint("see: paas help")
 	}
-	return v.ClusterView("manual", s.Title+" · Manual", "/manual").With("paas help "+s.Ref, render(s.Markdown)), nil
+	return v.ClusterView("manual", s.Title+" · Manual", "/manual").With("paas help "+s.Ref, articleAt(name, s)), nil
+}
+
+// articleAt renders s for the URL with the given page name. A redirect cannot serve an alias, because browsers do not
+// send the anchor, and the sections of one former page may now be on several.
+func articleAt(name string, s docs.Section) article {
+	a := render(s)
+	if page, _ := docs.Open(s.File); page.Ref != s.Ref {
+		link := linkTo(page)
+		a.Page = &link
+	}
+	a.Moved = map[string]web.Link{}
+	for alias, ref := range docs.Aliases() {
+		if anchor, ok := strings.CutPrefix(alias, strings.TrimSuffix(name, ".md")+".md#"); ok && ref != s.Ref {
+			to, _ := docs.Open(ref) // a test of docs opens all aliases
+			a.Moved[anchor] = linkTo(to)
+		}
+	}
+	return a
 }
 
 // serveFile sends a picture or a download. It needs no session, because they are the same in every cluster.

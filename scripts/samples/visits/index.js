@@ -1,4 +1,4 @@
-// The app of docs/tutorial.md. It greets visitors, and counts them once it has a database.
+// The app of docs/start/tutorial.md. It greets visitors, and counts them once it has a database.
 import { createServer } from 'node:http'
 import pg from 'pg'
 

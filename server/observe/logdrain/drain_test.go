@@ -208,7 +208,7 @@ func TestRejectedBatchIsDropped(t *testing.T) {
 	got.check(t, 3)
 }
 
-// The test verifies the signature as docs/logs-and-metrics.md describes, and the other headers.
+// The test verifies the signature as docs/operate/monitoring.md describes, and the other headers.
 func TestRequestsAreSigned(t *testing.T) {
 	seen := make(chan error, 1)
 	srv := heldport.Server(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -59,7 +59,7 @@ func (s *scenario) want(id string, state api.ChecklistState, text string) {
 	if got.State != state || !strings.Contains(got.Text+"; "+got.Command, text) {
 		s.t.Errorf("%s is %+v, want %q with %q", id, got, state, text)
 	}
-	if state != "" && !strings.Contains(string(fixture.ReadFile(s.t, "../../../docs/production.md")), "## "+got.Title+"\n") {
+	if state != "" && !strings.Contains(string(fixture.ReadFile(s.t, "../../../docs/start/production.md")), "## "+got.Title+"\n") {
 		s.t.Errorf("the manual has no section %q", got.Title)
 	}
 }

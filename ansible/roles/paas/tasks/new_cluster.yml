@@ -17,7 +17,7 @@
       {% if paas_surviving_servers -%}
       Set paas_first_server to {{ paas_surviving_servers | join(' or ') }}, and log in there as root.
       {%- else -%}
-      It has no server left. Restore it on {{ inventory_hostname }} with "paas server --restore" (docs/backups.md), and run
+      It has no server left. Restore it on {{ inventory_hostname }} with "paas server --restore" (docs/data/backups.md), and run
       the playbook again. To start anew instead, first run "paas uninstall --purge" on each agent.
       {%- endif %}
   vars:
