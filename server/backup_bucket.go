@@ -16,7 +16,7 @@ import (
 	"paas/server/control/outgoing"
 	"paas/server/data/archive"
 	"paas/server/data/backupfile"
-	"paas/server/data/databases"
+	"paas/server/data/backups"
 	"paas/server/data/extract"
 	"paas/server/data/statebackup"
 	"paas/store/codec"
@@ -104,7 +104,7 @@ func RestoreBucket(ctx context.Context, dir string, from BucketSource) (*BucketB
 		}
 		secret, err := sealer.Seal([]byte(from.Secret.Reveal()), archive.BucketPurpose)
 		now := time.Now().UTC()
-		st = databases.WithInheritedArchives(withNodesDown(withAdvice(st, volumes, now), now), now, from.Wait)
+		st = backups.WithInheritedArchives(withNodesDown(withAdvice(st, volumes, now), now), now, from.Wait)
 		if st = asRestored(withBucket(st, from.Bucket, secret), now); from.Test {
 			st = asRestoreTest(st, now)
 		}

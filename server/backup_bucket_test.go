@@ -108,7 +108,7 @@ func TestABucketThatRefusesTheStateIsReported(t *testing.T) {
 	h.await("an event and the metric report it", func() bool {
 		events := slices.Collect(h.server.Store.State().EventsSince(0))
 		return slices.ContainsFunc(events, func(e *cluster.Event) bool { return e.Action == "backup.failed" }) &&
-			strings.Contains(fmt.Sprint(h.server.data.Part().Metrics(h.server.Store.State())), "["+metric.BackupFailed+"] [1]")
+			strings.Contains(fmt.Sprint(h.server.backups.Part().Metrics(h.server.Store.State())), "["+metric.BackupFailed+"] [1]")
 	})
 	_, err := RestoreBucket(t.Context(), t.TempDir(), from)
 	wantKind(t, err, cluster.KindNotFound, "backup")

@@ -13,7 +13,7 @@ import (
 	"paas/identity"
 	"paas/server/auth"
 	"paas/server/data/backupfile"
-	"paas/server/data/databases"
+	"paas/server/data/nodeio"
 	"paas/store/codec"
 )
 
@@ -41,7 +41,7 @@ func asBackupFile(
 ) (v *backupfile.Verified, err error) {
 	passphrase := identity.NewSecret()
 	state := func(w io.Writer) error { return codec.WriteBackup(w, st) }
-	err = databases.Piped(ctx, func(ctx context.Context, w io.Writer) error {
+	err = nodeio.Piped(ctx, func(ctx context.Context, w io.Writer) error {
 		enc, err := identity.EncryptBackup(w, passphrase)
 		if err == nil {
 			err = backupfile.WriteHead(enc, h)

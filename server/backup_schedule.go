@@ -20,7 +20,7 @@ import (
 	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/data/backupfile"
-	"paas/server/data/databases"
+	"paas/server/data/backups"
 	"paas/server/data/statebackup"
 	"paas/store/codec"
 	"paas/store/command"
@@ -41,7 +41,7 @@ const (
 // stateBackups backs the cluster state up to the bucket while this server leads.
 type stateBackups struct {
 	*saver
-	archives *databases.Backups
+	archives *backups.Manager
 }
 
 // stateProgress is the leader's memory of one bucket.
@@ -72,7 +72,7 @@ func (s *stateBackups) Run(ctx context.Context) error {
 		}
 		switch {
 		case err != nil:
-			waiting, cancel := context.WithTimeout(ctx, wait.Delay(stateGap, databases.BackupRetry, p.failures))
+			waiting, cancel := context.WithTimeout(ctx, wait.Delay(stateGap, backups.RetryDelay, p.failures))
 			_ = s.Until(waiting, func(st *cluster.State) (bool, error) { return st.BackupSettings() != p.settings, nil })
 			cancel()
 		case made: // a large state takes at most 20 % of the time
@@ -98,7 +98,7 @@ func (s *stateBackups) report(ctx context.Context, p *stateProgress, err error) 
 }
 
 func (s *stateBackups) saveIfDue(ctx context.Context, p *stateProgress) (made bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, databases.BackupTimeLimit)
+	ctx, cancel := context.WithTimeout(ctx, backups.TimeLimit)
 	defer cancel()
 	bucket := s.archives.BucketFor(p.settings)
 	key, err := s.archives.Key(ctx)

@@ -13,8 +13,9 @@ import (
 	"paas/cluster/format"
 	"paas/server/data/archive"
 	"paas/server/data/archive/chunk"
-	"paas/server/data/databases"
+	"paas/server/data/backups"
 	"paas/server/data/extract"
+	"paas/server/data/volumes"
 )
 
 // RestoredVolume is a volume in a backup of the state.
@@ -35,14 +36,14 @@ type RestoredVolume struct {
 
 // volumesIn describes the volumes of a state, with the data that a recovery would give them.
 func volumesIn(ctx context.Context, buckets *extract.Buckets, st *cluster.State) (all []RestoredVolume, err error) {
-	restored := databases.WithInheritedArchives(st, time.Now(), 0)
+	restored := backups.WithInheritedArchives(st, time.Now(), 0)
 	for v := range st.Volumes() {
 		app, err := st.App(v.App)
 		if err != nil || v.Destroyed || v.Incomplete || app.Service != nil && v.Name != app.Service.Volume() {
 			continue
 		}
 		found := RestoredVolume{App: v.App, Name: v.Name}
-		for _, point := range databases.RecoveryPoints(restored, v) {
+		for _, point := range backups.RecoveryPoints(restored, v) {
 			source, err := buckets.Archive(ctx, point.Archive)
 			if err != nil {
 				return nil, err
@@ -61,7 +62,7 @@ func volumesIn(ctx context.Context, buckets *extract.Buckets, st *cluster.State)
 		if found.Until.IsZero() && st.Temporary(app) {
 			found.Advice = "it belongs to a review app, and starts empty unless its node returns"
 		} else if found.Until.IsZero() {
-			found.Advice = databases.AdviceWithoutBackup(app, v)
+			found.Advice = volumes.AdviceWithoutBackup(app, v)
 		}
 		if v.Written || !found.Until.IsZero() {
 			all = append(all, found)

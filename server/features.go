@@ -17,7 +17,9 @@ import (
 	"paas/server/control"
 	"paas/server/control/settings"
 	"paas/server/data/archive"
+	"paas/server/data/backups"
 	"paas/server/data/databases"
+	"paas/server/data/volumes"
 	"paas/server/deploy"
 	"paas/server/deploy/datarefs"
 	"paas/server/deploy/pipeline"
@@ -60,9 +62,9 @@ func (s *Server) assemble(c Config, began time.Time) error {
 	s.auth = auth.New(p, auth.Config{Passwords: passwords})
 	runner := runs.New(p, runs.Config{Assigner: s.fleet.Assigner(), OneOffs: s.fleet.OneOffs(), Node: sessions.Node})
 	s.assembleData(c, deployer, sessions)
-	temporary = children.New(p, s.data)
-	manager := apps.New(p, apps.Config{Deployer: deployer, Builds: pool, Git: s.git, Databases: s.data, Fleet: s.fleet, Runs: runner,
-		Passwords: passwords, Node: sessions.Node, Metrics: s.observer.Metrics().Metrics})
+	temporary = children.New(p, s.databases)
+	manager := apps.New(p, apps.Config{Deployer: deployer, Builds: pool, Git: s.git, Databases: s.databases, Fleet: s.fleet, Runs: runner,
+		Backups: s.backups, Passwords: passwords, Node: sessions.Node, Metrics: s.observer.Metrics().Metrics})
 	s.upgrades = upgrade.New(p, upgrade.Config{Dir: s.layout.upgrade(), Keys: c.ReleaseKeys, Peers: s.peers,
 		Order: sessions.Upgrade, WriteBackup: s.trust.writeStateBackup})
 	s.leader = &leader{Plane: p, trust: s.trust, layout: s.layout, deployer: deployer, fleet: s.fleet, began: began}
@@ -72,17 +74,17 @@ func (s *Server) assemble(c Config, began time.Time) error {
 		return err
 	}
 	return s.mount(c, sessions, s.join(append([]control.Part{
-		s.clusterPart(s.data.Backups()),
+		s.clusterPart(s.backups),
 		s.settings.Part(),
 		s.fleet.Part(),
 		nodecheck.New(p, nodecheck.Config{CheckHost: sessions.CheckHost}).Part(),
 		s.auth.Part(),
 		domains.Part(),
 		checklist.New(p, checklist.Config{Uncertified: domains.Uncertified}).Part(),
-		redundancy.New(p, redundancy.Config{Backups: s.data.Backups()}).Part(),
+		redundancy.New(p, redundancy.Config{Backups: s.backups}).Part(),
 		s.git.Part(), pool.Part(), sources.Part(), deployer.Part(),
 		s.assembleRehearsals(deployer, sessions),
-		code.Part(pipeline.Config{Databases: s.data, Apps: apps.Decider{Plane: p}, Checkout: checkout, Actor: auth.ActorOf}),
+		code.Part(pipeline.Config{Databases: s.databases, Apps: apps.Decider{Plane: p}, Checkout: checkout, Actor: auth.ActorOf}),
 		registries.New(p, registries.Config{Check: s.images.CheckLogin, Lookup: c.asker.Lookup}).Part(),
 		manager.Part(),
 		s.diskPart(func(full *cluster.Error) { deployer.StopBuilds(full); pool.FailLocal(full) }, manager.Trim),
@@ -90,16 +92,20 @@ func (s *Server) assemble(c Config, began time.Time) error {
 		alerts.New(p, s.observer.Metrics(), s.peers).Part(),
 		autoscale.New(p, s.fleet.Loads(), s.observer.Metrics()).Part(),
 		runner.Part(),
-		s.data.Part(),
+		s.databases.Part(), s.volumes.Part(), s.backups.Part(),
 		s.upgrades.Part(),
 	}, delivery...)...))
 }
 
 // assembleData builds the databases, volumes and their backups.
 func (s *Server) assembleData(c Config, deployer *deploy.Deployer, sessions *mesh.SessionServer) {
-	s.data = databases.New(s.Plane, databases.Config{Deployer: deployer, Sessions: sessions, Peers: s.peers,
-		OneOffs: s.fleet.OneOffs(), Volumes: s.fleet.Volumes(), Spaces: s.fleet.Spaces().Of, ServerName: c.Name, Dial: c.dial,
-		Backups: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})
+	reports, spaces := s.fleet.Volumes(), s.fleet.Spaces().Of
+	s.backups = backups.New(s.Plane, backups.Config{Sessions: sessions, Peers: s.peers, OneOffs: s.fleet.OneOffs(),
+		Reports: reports, Spaces: spaces, ServerName: c.Name, Dial: c.dial,
+		Folder: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})
+	s.volumes = volumes.New(s.Plane, volumes.Config{Backups: s.backups, Sessions: sessions, Reports: reports, Spaces: spaces})
+	s.databases = databases.New(s.Plane, databases.Config{Deployer: deployer, Sessions: sessions, Backups: s.backups, Volumes: s.volumes})
+	s.volumes.RestoreDatabasesWith(s.databases)
 }
 
 // assembleBase builds the parts on which the other features depend.
@@ -133,18 +139,18 @@ func (s *Server) assembleNodes(c Config) (domains *certs.Manager, sessions *mesh
 }
 
 // clusterPart returns this package's own features: membership, status and backups of the state.
-func (s *Server) clusterPart(data *databases.Backups) control.Part {
-	backups := &saver{Plane: s.Plane, images: s.images, git: s.git, trust: s.trust, layout: s.layout}
+func (s *Server) clusterPart(data *backups.Manager) control.Part {
+	state := &saver{Plane: s.Plane, images: s.images, git: s.git, trust: s.trust, layout: s.layout}
 	return control.Part{
 		Leading: []control.Loop{
 			{Name: "servers", Run: (&members{s.Plane, s.peers}).Run},
-			{Name: "backups of the state", Run: (&stateBackups{backups, data}).Run},
+			{Name: "backups of the state", Run: (&stateBackups{state, data}).Run},
 		},
 		Always: []control.Loop{{Name: "base domain", Run: func(ctx context.Context) error { return s.WatchDomain(ctx, s.cfg.asker.Resolve) }}},
 		Routes: []control.PeerRoute{control.ServerRoute("GET /trust", s.serveTrust), control.ServerRoute("GET /position", s.ServePosition)},
 		API: func(all *api.Services) {
 			all.Joins = s.joins
-			all.Cluster = &clusterService{Plane: s.Plane, fleet: s.fleet, saver: backups, cfg: s.cfg}
+			all.Cluster = &clusterService{Plane: s.Plane, fleet: s.fleet, saver: state, cfg: s.cfg}
 		},
 	}
 }

@@ -31,11 +31,11 @@ func (s *Server) assembleDelivery(
 	ssh := gitssh.New(s.Plane, gitssh.Config{Listener: s.sshListener, Peers: s.peers, Ticket: s.auth.GitTicket,
 		RepositoryURL: s.lfsRepositoryURL,
 		API:           http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.front.handler.ServeHTTP(w, r) })})
-	deployer.Deployer.FindBlockersWith(s.data.Blockers)
+	deployer.Deployer.FindBlockersWith(s.databases.Blockers)
 	github := githubapp.New(s.Plane)
 	var remotes *sources.Manager
-	rollbacks := datarollback.New(s.Plane, datarollback.Config{Deployer: deployer.Deployer, Databases: s.data, Volumes: s.data,
-		Spaces: s.fleet.Spaces().Of})
+	rollbacks := datarollback.New(s.Plane, datarollback.Config{Deployer: deployer.Deployer, Databases: s.databases,
+		Volumes: s.volumes, Backups: s.backups, Spaces: s.fleet.Spaces().Of})
 	deployer.Deployer.MarkDataWith(rollbacks.Mark)
 	deployer.Deployer.SavePointsWith(rollbacks.MarkNewImage)
 	tree := func(ctx context.Context, name cluster.ProjectName, commit string) (pipeline.Source, error) {
@@ -51,7 +51,7 @@ func (s *Server) assembleDelivery(
 	remotes = sources.New(s.Plane, sources.Config{Deployer: deployer, Projects: commits, GitHub: github, TempDir: s.layout.tmp(),
 		Checked: reviewer.Check})
 	library := catalogs.New(s.Plane, catalogs.Config{Repositories: cmp.Or[catalogs.Repositories](c.repositories, remotes)})
-	images := imageupdates.New(s.Plane, imageupdates.Config{Pipeline: deployer, BackUp: s.data.Backups().BackUp, Mark: rollbacks.RestorePoint,
+	images := imageupdates.New(s.Plane, imageupdates.Config{Pipeline: deployer, BackUp: s.backups.BackUp, Mark: rollbacks.RestorePoint,
 		Open: c.registries})
 	parts = append(parts, images.Part(), github.Part(), remotes.Part(), reviewer.Part(), ssh.Part(), s.auth.CredentialPart(ssh), library.Part())
 	return parts, remotes.Checkout(s.git.Checkout), nil

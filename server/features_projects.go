@@ -27,10 +27,11 @@ func (s *Server) assembleProjects(
 	scheduled := jobs.New(s.Plane, deployer)
 	public := ports.New(s.Plane, ports.Config{Routers: s.fleet.RouterStatuses, Routes: s.fleet.Assigner().Routes,
 		Own: func() []string { return append(s.ownListeners(), s.fleet.ServerListeners()...) }})
-	manager := projects.New(s.Plane, projects.Config{Deployer: deployer, Databases: s.data, Jobs: scheduled, SaveLast: s.data.Backups().SaveLast,
+	manager := projects.New(s.Plane, projects.Config{Deployer: deployer, Databases: s.databases, Jobs: scheduled, SaveLast: s.backups.SaveLast,
 		MarkMigration: rollbacks.MarkMigration, CheckPort: public.CheckOwn,
 		URL: func(host cluster.Hostname) string { return s.WebPorts().URL(host) }})
-	copies := environments.New(s.Plane, environments.Config{Projects: manager, Databases: s.data, Backups: s.data.Backups()})
+	copies := environments.New(s.Plane, environments.Config{Projects: manager, Databases: s.databases,
+		Backups: s.backups, Volumes: s.volumes})
 	commits := gitops.New(s.Plane, gitops.Config{Projects: manager, Environments: copies, Actor: auth.ActorOf, Commit: commit,
 		TempDir: s.layout.tmp()})
 	s.commits = commits

@@ -65,7 +65,7 @@ func TestSecondCreationLeavesTheFirstAlone(t *testing.T) {
 		}
 		in := api.CreateService{Kind: "postgres", Name: "db"}
 		// The service is called directly, so that it has cleaned up when a call returns.
-		databases := h.server.data
+		databases := h.server.databases
 		first := make(chan error, 1)
 		var running sync.WaitGroup
 		defer running.Wait()

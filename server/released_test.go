@@ -17,7 +17,7 @@ import (
 	"paas/server/auth"
 	"paas/server/control"
 	"paas/server/data/archive"
-	"paas/server/data/databases"
+	"paas/server/data/backups"
 	"paas/server/deploy"
 	"paas/server/network/certs"
 	"paas/server/observe"
@@ -108,7 +108,7 @@ func checkReleasedSecrets(t *testing.T, host *trust, st *cluster.State) {
 // checkReleasedDataBackups reads the backups of a service and of a plain volume.
 func checkReleasedDataBackups(t *testing.T, host *trust, l layout, st *cluster.State) {
 	t.Helper()
-	key, err := host.sealer.Open(st.BackupSettings().Key, databases.BackupKeyPurpose)
+	key, err := host.sealer.Open(st.BackupSettings().Key, backups.KeyPurpose)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,9 @@ import (
 	"paas/server/auth"
 	"paas/server/control"
 	"paas/server/control/settings"
+	"paas/server/data/backups"
 	"paas/server/data/databases"
+	"paas/server/data/volumes"
 	"paas/server/deploy"
 	"paas/server/deploy/rehearsal"
 	"paas/server/fleet"
@@ -51,7 +53,9 @@ type Server struct {
 	fleet       *fleet.Fleet
 	auth        *auth.Service
 	observer    *observe.Observer
-	data        *databases.Manager
+	databases   *databases.Manager
+	volumes     *volumes.Manager
+	backups     *backups.Manager
 	rehearsals  *rehearsal.Manager
 	git         *githost.Host
 	commits     *gitops.Manager

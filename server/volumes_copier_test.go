@@ -220,7 +220,7 @@ func TestACopyWithOlderServersIsCompleteOrGone(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h, source, other := withTwoNodes(t, "web: ok\n")
 		h.agent.disk.write(source.ID, "all files")
-		a := h.server.data.Backups()
+		a := h.server.volumes
 		clone := command.BeginCopy{App: "blog", Name: "copy", Node: other.agent.node.ID,
 			Copy: cluster.VolumeCopy{Kind: cluster.CopyClone, From: "data", Source: source.ID}}
 		for _, full := range []bool{true, false} {

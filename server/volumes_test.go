@@ -320,7 +320,7 @@ func TestANewLeaderRollsBackAnUnrecordedCopy(t *testing.T) {
 			if phase == "cloning" {
 				begin = command.BeginVolume{By: control.Platform(), App: "blog", Name: "copy", Node: other.agent.node.ID}
 			}
-			h.server.data.Backups().Filling("blog", "copy") // of a request that never ends
+			h.server.volumes.Filling("blog", "copy") // of a request that never ends
 			h.propose(begin)
 			h.awaitVolume("data", "is in that phase", func(v *api.VolumeInfo) bool { return (v.UsedBy == "") == (phase == "copying") })
 			other.stopAgent()

@@ -9,6 +9,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/data/backups"
 	"paas/server/data/databases"
 	"paas/server/deploy"
 	"paas/server/deploy/buildpool"
@@ -24,6 +25,7 @@ import (
 type appService struct {
 	*control.Plane
 	databases   *databases.Manager
+	backups     *backups.Manager
 	deployer    *deploy.Deployer
 	builds      *buildpool.Pool
 	git         *githost.Host
@@ -127,7 +129,7 @@ func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppNa
 			WithHint("repeat the name: paas apps destroy -a " + string(name) + " --confirm " + string(name))
 	}
 	if !app.Destroying {
-		s.databases.Backups().SaveLast(ctx, name)
+		s.backups.SaveLast(ctx, name)
 		if _, err := s.Store.Propose(ctx, command.DestroyApp{By: s.By(ctx), Name: name}); err != nil {
 			return err
 		}

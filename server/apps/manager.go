@@ -8,6 +8,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/data/backups"
 	"paas/server/data/databases"
 	"paas/server/deploy"
 	"paas/server/deploy/buildpool"
@@ -21,6 +22,7 @@ type Config struct {
 	Builds    *buildpool.Pool
 	Git       *githost.Host
 	Databases *databases.Manager
+	Backups   *backups.Manager
 	Fleet     *fleet.Fleet
 	Runs      api.RunService
 	// Metrics runs a query in the metrics store.
@@ -51,7 +53,7 @@ func (m *Manager) Part() control.Part {
 		API: func(s *api.Services) {
 			apps := &appService{
 				Plane: p, deployer: c.Deployer, builds: c.Builds, git: c.Git, sweeper: m.sweeper, runs: c.Runs, databases: c.Databases,
-				crashLogs: c.Fleet.CrashLogs(), errorShares: newErrorShares(c.Metrics),
+				backups: c.Backups, crashLogs: c.Fleet.CrashLogs(), errorShares: newErrorShares(c.Metrics),
 			}
 			s.Apps, s.AppLists = apps, &listService{appService: apps}
 			s.Processes = &processService{Plane: p, deployer: c.Deployer, fleet: c.Fleet}

@@ -1,2 +1,20 @@
-// Package data groups the features that keep the data of apps: databases, volumes, and their backups.
+// Package data groups the features that keep the data of apps. Start with one of these three, each of which imports only
+// those after it:
+//
+//   - databases creates, scales, upgrades and restores databases, and links apps to them.
+//   - volumes creates, moves, imports and restores volumes.
+//   - backups schedules, tests and expires the backups of both, and chooses the one to restore.
+//
+// Smaller features and libraries:
+//
+//   - datarollback rolls an app back together with its data.
+//   - pairs runs the failover of a database, and writecheck tests whether it commits writes.
+//   - nodeio runs scripts and reads volumes on nodes.
+//   - archive is the format and the storage of backups, and offsite turns backups on once there is a bucket.
+//
+// For the loss of a whole cluster:
+//
+//   - statebackup stores the cluster state in a bucket, and backupfile in a file.
+//   - lineage finds the latest data of each volume in a bucket, and extract reads it without a cluster.
+//   - adoption takes over the volumes that a lost cluster has left on nodes.
 package data

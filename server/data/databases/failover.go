@@ -31,8 +31,8 @@ func (s *Manager) watchPairs(ctx context.Context) error {
 }
 
 func (s *Manager) newWatcher(name cluster.AppName) *pairs.Watcher {
-	return pairs.New(pairs.Config{Store: s.Store, Log: s.Log, Checks: &s.writeChecks, Exec: s.scripts.exec,
-		Flush: func(ctx context.Context) error { return s.scripts.call(ctx, name, services.Flush) }}, name)
+	return pairs.New(pairs.Config{Store: s.Store, Log: s.Log, Checks: &s.writeChecks, Exec: s.nodes.Exec,
+		Flush: func(ctx context.Context) error { return s.nodes.Call(ctx, name, services.Flush) }}, name)
 }
 
 // watcherOf returns the watcher of a pair, or a new one without observations if none runs yet.
@@ -55,7 +55,7 @@ func (s *Manager) reachable(app *cluster.App, t cluster.ProcessType) bool {
 	}
 	n, err := s.Store.State().Node(member.Node)
 	if err == nil {
-		_, err = s.scripts.sessions.Node(member.Node)
+		_, err = s.nodes.Sessions.Node(member.Node)
 	}
 	return err == nil && n.State == cluster.NodeUp
 }

@@ -8,18 +8,19 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
+	"paas/server/data/nodeio"
 )
 
 // checkWrites starts the test writes to both members of a service.
 func (s *Manager) checkWrites(ctx context.Context, name cluster.AppName, jobs *sync.WaitGroup) {
-	app, _, err := serviceIn(s.Store.State(), name)
+	app, _, err := nodeio.ServiceIn(s.Store.State(), name)
 	if err != nil {
 		return // it was destroyed meanwhile
 	}
 	run := func(ctx context.Context, member *cluster.Allocation, command []string) (int, string, error) {
-		_, err := script{}.run(func(t mesh.Terminal) (int, error) { return s.scripts.exec(ctx, member, command, t) })
-		if failed, ok := errors.AsType[*scriptError](err); ok {
-			return failed.code, failed.Error(), nil
+		_, err := nodeio.Script{}.Run(func(t mesh.Terminal) (int, error) { return s.nodes.Exec(ctx, member, command, t) })
+		if failed, ok := errors.AsType[*nodeio.ScriptError](err); ok {
+			return failed.Code, failed.Error(), nil
 		}
 		return 0, "", err
 	}

@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/data/nodeio"
 	"paas/server/deploy"
 	"paas/server/deploy/datarefs"
 	"paas/server/deploy/releaseplan"
@@ -20,7 +21,7 @@ import (
 // linkService links apps to other apps and to databases.
 type linkService struct {
 	*deploy.Deployer
-	scripts scripts
+	nodes nodeio.Client
 }
 
 func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.CreateLink) (*api.DeployResult, error) {
@@ -53,7 +54,7 @@ func (s linkService) checkRequest(ctx context.Context, name cluster.AppName, in 
 // DecideLink returns the decision for a link. It creates no additional database.
 func (s *Manager) DecideLink(ctx context.Context, in api.CreateLink) deploy.Decision {
 	return func(st *cluster.State, app *cluster.App) (command.Command, error) {
-		change, _, err := linkService{s.Deployer, s.scripts}.plan(ctx, st, app, in)
+		change, _, err := linkService{s.Deployer, s.nodes}.plan(ctx, st, app, in)
 		return change, err
 	}
 }
@@ -107,7 +108,7 @@ func (s linkService) databaseURLs(to *cluster.App, host cluster.Hostname, names 
 	if len(names) == 0 {
 		return urls, nil
 	}
-	_, recipe, err := serviceIn(s.Store.State(), to.Name)
+	_, recipe, err := nodeio.ServiceIn(s.Store.State(), to.Name)
 	if err != nil || !recipe.Has(services.AddDatabases) {
 		return nil, cluster.Invalid("link", "the link was not changed").Because("%s has no named databases", to.Name).
 			WithHint("omit --databases")
@@ -139,7 +140,7 @@ func (s linkService) addDatabases(ctx context.Context, service cluster.AppName, 
 	for _, name := range databases {
 		names = append(names, services.LinkedDatabase(name))
 	}
-	return control.Explain(s.scripts.call(ctx, service, services.AddDatabases, names...), refusal, service)
+	return control.Explain(s.nodes.Call(ctx, service, services.AddDatabases, names...), refusal, service)
 }
 
 // urlOf returns the URL of an app or a service at host, and the variable in which apps usually expect it.
@@ -171,7 +172,7 @@ func (s linkService) Unlink(ctx context.Context, name, to cluster.AppName) (*api
 
 // DecideUnlink returns the decision for the removal of a link.
 func (s *Manager) DecideUnlink(ctx context.Context, to cluster.AppName) deploy.Decision {
-	return linkService{s.Deployer, s.scripts}.decideUnlink(ctx, to)
+	return linkService{s.Deployer, s.nodes}.decideUnlink(ctx, to)
 }
 
 func (s linkService) decideUnlink(ctx context.Context, to cluster.AppName) deploy.Decision {
@@ -202,7 +203,7 @@ func (s linkService) decideUnlink(ctx context.Context, to cluster.AppName) deplo
 
 // LinkVariables creates the additional databases of a link to a service, and returns the link's variables.
 func (s *Manager) LinkVariables(ctx context.Context, l cluster.Link) (map[string]cluster.Redacted, error) {
-	links, st := linkService{s.Deployer, s.scripts}, s.Store.State()
+	links, st := linkService{s.Deployer, s.nodes}, s.Store.State()
 	to, err := st.App(l.To)
 	if err != nil {
 		return nil, err

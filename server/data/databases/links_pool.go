@@ -6,6 +6,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/data/nodeio"
 	"paas/services"
 )
 
@@ -19,7 +20,7 @@ type poolChoice struct {
 // choosePool returns the choice of a request. Without one, the link that has the variable now decides, so that an app
 // keeps its pool when it moves to a restored database.
 func choosePool(st *cluster.State, app, to *cluster.App, variable string, in api.CreateLink) (poolChoice, error) {
-	_, recipe, err := serviceIn(st, to.Name)
+	_, recipe, err := nodeio.ServiceIn(st, to.Name)
 	if services.HasPool(st, to) {
 		used := slices.ContainsFunc(app.Links, func(l cluster.Link) bool { return l.Pool && (l.To == to.Name || l.Variable == variable) })
 		if in.Pool != nil {

@@ -12,6 +12,7 @@ import (
 	"paas/identity"
 	"paas/internal/wait"
 	"paas/server/control"
+	"paas/server/data/nodeio"
 	"paas/server/deploy/releaseplan"
 	"paas/services"
 	"paas/store/command"
@@ -34,7 +35,7 @@ func serviceURL(
 }
 
 func (s *Manager) ServiceURL(ctx context.Context, name cluster.AppName) (*api.ServiceURL, error) {
-	app, recipe, err := serviceIn(s.Store.State(), name)
+	app, recipe, err := nodeio.ServiceIn(s.Store.State(), name)
 	if err == nil {
 		_, err = s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: "service.revealed", App: name,
 			Text: "the URL with the password was read"})
@@ -52,7 +53,7 @@ func (s *Manager) applyLogins(ctx context.Context, name cluster.AppName) error {
 	care.mu.Lock()
 	defer care.mu.Unlock()
 	st := s.Store.State()
-	app, recipe, err := serviceIn(st, name)
+	app, recipe, err := nodeio.ServiceIn(st, name)
 	if err != nil {
 		return err
 	}
@@ -67,13 +68,13 @@ func (s *Manager) applyLogins(ctx context.Context, name cluster.AppName) error {
 	give := func(t cluster.ProcessType) error {
 		member := st.Member(name, t)
 		if member == nil || member.Observed.State != cluster.AllocationHealthy {
-			return errServiceDown
+			return nodeio.ErrServiceDown
 		}
 		sum := sha256.Sum256([]byte(member.Observed.ContainerID + lines))
 		if care.admitted[t] != sum {
 			limited, cancel := context.WithTimeout(ctx, time.Minute)
 			defer cancel()
-			if _, err := s.scripts.inMember(limited, member, script{name: services.Logins, in: strings.NewReader(lines)}); err != nil {
+			if _, err := s.nodes.InMember(limited, member, nodeio.Script{Name: services.Logins, In: strings.NewReader(lines)}); err != nil {
 				return fmt.Errorf("%s is not accepting password changes right now", name) // the script's output may contain a password
 			}
 		}

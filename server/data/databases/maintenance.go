@@ -15,6 +15,7 @@ import (
 	"paas/cluster/logline"
 	"paas/cluster/metric"
 	"paas/server/control"
+	"paas/server/data/nodeio"
 	"paas/services"
 )
 
@@ -47,7 +48,7 @@ func (s *Manager) Run(ctx context.Context) error {
 				s.Repeat(ctx, time.Second, name, "failed to set a database's logins", func(ctx context.Context) error {
 					if err := s.applyLogins(ctx, name); err == nil {
 						return s.addLinkedDatabases(ctx, name)
-					} else if !errors.Is(err, errServiceDown) {
+					} else if !errors.Is(err, nodeio.ErrServiceDown) {
 						return err
 					}
 					return nil
@@ -67,8 +68,8 @@ func (s *Manager) Run(ctx context.Context) error {
 func (s *Manager) measure(ctx context.Context, name cluster.AppName) error {
 	ctx, cancel := context.WithTimeout(ctx, measureEvery)
 	defer cancel()
-	out := logline.Tail{MaxBytes: maxTailBytes}
-	_, err := s.scripts.inPrimary(ctx, name, script{name: services.Measure, out: &out})
+	out := logline.Tail{MaxBytes: nodeio.MaxTailBytes}
+	_, err := s.nodes.InPrimary(ctx, name, nodeio.Script{Name: services.Measure, Out: &out})
 	r := &metric.SampleSet{Labels: []string{"app", string(name)}}
 	for line := range strings.Lines(out.String()) {
 		var series string
@@ -82,9 +83,9 @@ func (s *Manager) measure(ctx context.Context, name cluster.AppName) error {
 	return err
 }
 
-// readings returns the newest metrics of all services and backups.
+// readings returns the newest metrics of all services.
 func (s *Manager) readings() []metric.SampleSet {
-	all := append(s.archives.readings(), s.healthSamples(s.Store.State())...)
+	all := s.healthSamples(s.Store.State())
 	for _, care := range s.states.Range {
 		if r := care.(*serviceState).measured.Load(); r != nil {
 			all = append(all, *r)

@@ -1,69 +1,56 @@
 package databases
 
 import (
+	"sync"
+
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
 	"paas/server/control"
-	"paas/server/data/adoption"
-	"paas/server/data/archive"
-	"paas/server/data/offsite"
+	"paas/server/data/backups"
+	"paas/server/data/nodeio"
+	"paas/server/data/volumes"
+	"paas/server/data/writecheck"
 	"paas/server/deploy"
-	"paas/server/fleet"
 )
 
 // Config configures a Manager.
 type Config struct {
 	Deployer *deploy.Deployer
 	Sessions *mesh.SessionServer
-	Peers    *control.Peering
-	OneOffs  *fleet.OneOffs
-	Volumes  *fleet.VolumeReports
-	// Spaces returns the file systems of a node.
-	Spaces func(cluster.NodeID) []cluster.Space
-	// Backups is the directory of this server's backups, and ServerName names that place for users.
-	Backups    archive.Folder
-	ServerName string
-	// Dial connects to the bucket; nil means TCP.
-	Dial mesh.DialFunc
+	Backups  *backups.Manager
+	Volumes  *volumes.Manager
+}
+
+// Manager manages databases and links. It is safe for concurrent use.
+type Manager struct {
+	*deploy.Deployer
+	nodes       nodeio.Client
+	backups     *backups.Manager
+	volumes     *volumes.Manager
+	writeChecks writecheck.Results // while this server leads
+	states      sync.Map           // *serviceState by the service's name
+	// creations lets one request at a time create a service of a name, so that none undoes the work of another.
+	creations *deploy.Queue
+	watchers  sync.Map // *pairs.Watcher by the service's name
 }
 
 // New returns a Manager. It starts nothing.
 func New(p *control.Plane, c Config) *Manager {
-	run := scripts{Plane: p, sessions: c.Sessions, oneOffs: c.OneOffs}
-	return &Manager{Deployer: c.Deployer, scripts: run, creations: deploy.NewQueue(), archives: &Backups{
-		scripts: run, peers: c.Peers, local: c.Backups, serverName: c.ServerName, volumes: c.Volumes, dial: c.Dial,
-		keepers: map[cluster.ArchiveID]*archiveKeeper{}, spaces: c.Spaces, turns: make(turns, scheduledAtOnce),
-	}}
+	return &Manager{Deployer: c.Deployer, nodes: nodeio.Client{Plane: p, Sessions: c.Sessions}, backups: c.Backups,
+		volumes: c.Volumes, creations: deploy.NewQueue()}
 }
 
-// Part returns the loops, routes, API services and metrics for databases, links, volumes and their backups.
+// Part returns the loops, API services and metrics for databases and links.
 func (s *Manager) Part() control.Part {
-	a := s.archives
 	return control.Part{
 		Leading: []control.Loop{
 			{Name: "services", Run: s.Run},
 			{Name: "standbys", Run: s.watchPairs},
-			{Name: "copies", Run: s.runCopies},
 			{Name: "interrupted restores", Run: s.undoInterrupted},
-			{Name: "backups", Run: a.Run},
-			{Name: "former buckets", Run: a.releaseBuckets},
-			{Name: "restore of volumes", Run: a.refill},
-			{Name: "volumes", Run: a.keepVolumes},
-			{Name: "resets of volumes", Run: a.watchResets},
-			offsite.Loop(a.Plane),
 		},
-		Routes: []control.PeerRoute{control.ServerRoute(archive.Route, a.local.ServeHTTP)},
-		API: func(all *api.Services) {
-			all.Databases, all.Backups, all.Links = s, backupService{a, s}, linkService{s.Deployer, s.scripts}
-			all.VolumeFiles = volumeFiles{a}
-			all.Volumes = adoption.New(s.Plane, adoption.Config{Volumes: &volumeService{s.Plane, a.volumes}, Nodes: a.sessions,
-				Filled: a.volumes.NoteFilled})
-		},
-		Metrics: func(st *cluster.State) []metric.SampleSet { return append(s.readings(), resetSamples(st)...) },
+		API:     func(all *api.Services) { all.Databases, all.Links = s, linkService{s.Deployer, s.nodes} },
+		Metrics: func(*cluster.State) []metric.SampleSet { return s.readings() },
 	}
 }
-
-// Backups returns the backups of databases and volumes.
-func (s *Manager) Backups() *Backups { return s.archives }

@@ -8,6 +8,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/logline"
+	"paas/server/data/nodeio"
 	"paas/services"
 )
 
@@ -15,8 +16,8 @@ import (
 func (s *Manager) SizeOf(ctx context.Context, name cluster.AppName) (size int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, measureEvery)
 	defer cancel()
-	out := logline.Tail{MaxBytes: maxTailBytes}
-	if _, err = s.scripts.inPrimary(ctx, name, script{name: services.Measure, out: &out}); err == nil {
+	out := logline.Tail{MaxBytes: nodeio.MaxTailBytes}
+	if _, err = s.nodes.InPrimary(ctx, name, nodeio.Script{Name: services.Measure, Out: &out}); err == nil {
 		_, rest, _ := strings.Cut(out.String(), "size_bytes ")
 		_, err = fmt.Sscan(rest, &size)
 	}
@@ -30,6 +31,6 @@ func (s *Manager) ReplaceLogins(ctx context.Context, name cluster.AppName, login
 
 // WatchLocks runs services.WatchLocks in a database until the reader ends.
 func (s *Manager) WatchLocks(ctx context.Context, name cluster.AppName, until io.Reader, out io.Writer) error {
-	_, err := s.scripts.inPrimary(ctx, name, script{name: services.WatchLocks, in: until, out: out})
+	_, err := s.nodes.InPrimary(ctx, name, nodeio.Script{Name: services.WatchLocks, In: until, Out: out})
 	return err
 }

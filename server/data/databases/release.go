@@ -15,6 +15,8 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/data/backups"
+	"paas/server/data/nodeio"
 	"paas/server/deploy"
 	"paas/server/deploy/releaseplan"
 	"paas/services"
@@ -34,10 +36,10 @@ type launch struct {
 }
 
 // start makes the first release of a database. It fills the volume from backup first, unless that is nil.
-func (s *Manager) start(ctx context.Context, session *deploy.Session, l launch, backup *restoration) error {
+func (s *Manager) start(ctx context.Context, session *deploy.Session, l launch, backup *backups.Restoration) error {
 	a, err := s.artifact(ctx, session, l)
 	if err == nil && backup != nil {
-		l.Description, err = backup.description(), s.fill(ctx, session, backup, a.Image)
+		l.Description, err = restoreDescription(backup.Archive(), backup.Moment()), s.fill(ctx, session, backup, a.Image)
 	}
 	if err != nil {
 		return err
@@ -77,7 +79,7 @@ func (s *Manager) renew(
 }
 
 func renewal(st *cluster.State, name cluster.AppName, extensions []string) (l launch, err error) {
-	app, recipe, err := serviceIn(st, name)
+	app, recipe, err := nodeio.ServiceIn(st, name)
 	if err != nil {
 		return l, err
 	}

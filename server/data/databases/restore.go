@@ -13,6 +13,9 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/server/control"
+	"paas/server/data/backups"
+	"paas/server/data/nodeio"
+	"paas/server/data/volumes"
 	"paas/server/deploy"
 	"paas/services"
 	"paas/store/command"
@@ -31,19 +34,11 @@ func (s *Manager) restore(ctx context.Context, r *control.Report, in api.CreateS
 		return nil, cluster.Conflict("service", "nothing was restored").
 			Because("%s already exists, and a restore never overwrites data", in.Name).WithHint("choose a new name")
 	}
-	k, err := s.archives.archiveAt(ctx, in.From, "", in.To)
+	backup, err := s.backups.ChooseForDatabase(ctx, r, in.From, in.To)
 	if err != nil {
 		return nil, err
 	}
-	s.archives.warnOfLoss(ctx, r, k, in.To)
-	if err := k.catchUp(ctx, in.To); err != nil {
-		r.Warn("the latest changes of " + string(in.From) + " are not backed up: " + control.FailureText(err))
-	}
-	backup, err := k.choose(in.To)
-	if err != nil {
-		return nil, err
-	}
-	was := k.record().Service
+	was := backup.Archive().Service
 	in.Kind, in.Version, in.Cache, in.Extensions = was.Kind, was.Version, was.Cache, slices.Concat(was.Extensions, in.Extensions)
 	source := planOf(s.Store.State(), in.From)
 	if in.Plan = cmp.Or(in.Plan, source.Name); in.Plan == source.Name {
@@ -59,14 +54,14 @@ func (s *Manager) restore(ctx context.Context, r *control.Report, in api.CreateS
 }
 
 // fill writes a backup into the incomplete volume of a new service.
-func (s *Manager) fill(ctx context.Context, session *deploy.Session, backup *restoration, image cluster.Image) error {
+func (s *Manager) fill(ctx context.Context, session *deploy.Session, backup *backups.Restoration, image cluster.Image) error {
 	v, err := s.Store.State().Volume(session.App.Name, session.App.Service.Volume())
-	write := func(target *cluster.Volume) error { return backup.fill(ctx, session.Report, target, image) }
+	write := func(target *cluster.Volume) error { return backup.Fill(ctx, session.Report, target, image) }
 	switch {
 	case err != nil:
 		return err
 	case v.Copy != nil:
-		return s.archives.writeCopy(ctx, v, backup, write)
+		return s.volumes.WriteCopy(ctx, v, backup, write)
 	}
 	if err = write(v); err == nil {
 		_, err = s.Store.Propose(ctx, command.FinishVolume{By: s.By(ctx), App: v.App, Name: v.Name})
@@ -76,7 +71,7 @@ func (s *Manager) fill(ctx context.Context, session *deploy.Session, backup *res
 
 // beginRestore records the new service with the copy that fills it, and follows that.
 func (s *Manager) beginRestore(
-	ctx context.Context, r *control.Report, in api.CreateService, backup *restoration,
+	ctx context.Context, r *control.Report, in api.CreateService, backup *backups.Restoration,
 ) (*api.DeployResult, error) {
 	leave, err := s.creationTurn(ctx, r, in.Name)
 	if err != nil {
@@ -86,15 +81,15 @@ func (s *Manager) beginRestore(
 	defer leave()
 	create, l, err := s.describeService(ctx, in, nil)
 	if err == nil {
-		err = s.archives.absentNode(s.Store.State(), create.Node, nil)
+		err = s.volumes.CheckConnected(s.Store.State(), create.Node, nil)
 	}
 	if err != nil {
 		return nil, err
 	}
 	begin := command.BeginCopy{App: in.Name, Service: &create,
 		Copy: cluster.VolumeCopy{Kind: cluster.CopyService, From: create.Service.Volume(),
-			Archive: backup.id, Moment: backup.moment, Latest: in.To.IsZero(), Plan: l.plan.Name, Standby: standbyOf(in)}}
-	res, err := s.archives.followCopy(ctx, r, begin, leave)
+			Archive: backup.ArchiveID(), Moment: backup.Moment(), Latest: in.To.IsZero(), Plan: l.plan.Name, Standby: standbyOf(in)}}
+	res, err := s.volumes.FollowCopy(ctx, r, begin, leave)
 	if err == nil {
 		return res, nil
 	}
@@ -109,13 +104,13 @@ func (s *Manager) beginRestore(
 	return res, e
 }
 
-// restoreService makes one attempt to fill the volume v of a new service and to start that, from where the last one
+// RestoreService makes one attempt to fill the volume v of a new service and to start that, from where the last one
 // ended.
-func (s *Manager) restoreService(ctx context.Context, r *control.Report, v *cluster.Volume) copyResult {
+func (s *Manager) RestoreService(ctx context.Context, r *control.Report, v *cluster.Volume) volumes.CopyResult {
 	st := s.Store.State()
-	app, recipe, err := serviceIn(st, v.App)
+	app, recipe, err := nodeio.ServiceIn(st, v.App)
 	if err != nil {
-		return copyResult{err: err}
+		return volumes.CopyResult{Err: err}
 	}
 	res := &api.DeployResult{App: v.App, URL: s.AppURL(st, v.App), Release: app.Latest}
 	switch d := st.ActiveDeployment(v.App); {
@@ -131,9 +126,9 @@ func (s *Manager) restoreService(ctx context.Context, r *control.Report, v *clus
 		err = s.openService(ctx, r, v.App, v.Copy.Standby)
 	}
 	if err != nil {
-		return copyResult{res: res, err: err}
+		return volumes.CopyResult{Result: res, Err: err}
 	}
-	return copyResult{text: s.LiveText(v.App, res.Release), res: res}
+	return volumes.CopyResult{Text: s.LiveText(v.App, res.Release), Result: res}
 }
 
 // fillAndRelease fills v unless it is complete, and rolls out the first release of its service.
@@ -144,7 +139,7 @@ func (s *Manager) fillAndRelease(
 	if err != nil {
 		return nil, err
 	}
-	backup, err := s.archives.awaitCopyable(ctx, r, v)
+	backup, err := s.volumes.AwaitCopyable(ctx, r, v)
 	if err != nil {
 		return nil, err
 	}
@@ -162,8 +157,6 @@ func (s *Manager) fillAndRelease(
 	defer session.End()
 	return session.Result, s.start(ctx, session, l, backup)
 }
-
-func (r *restoration) description() string { return restoreDescription(r.record(), r.moment) }
 
 // restoreDescription describes the first release of a restored service. from is nil if the archive has expired.
 func restoreDescription(from *cluster.Archive, moment time.Time) string {

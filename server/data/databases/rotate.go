@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/data/nodeio"
 	"paas/server/deploy/datarefs"
 	"paas/store/command"
 )
@@ -21,7 +22,7 @@ func (s *Manager) RotatePassword(ctx context.Context, name cluster.AppName, send
 			return "", err
 		}
 		defer leave()
-		app, recipe, err := serviceIn(s.Store.State(), name)
+		app, recipe, err := nodeio.ServiceIn(s.Store.State(), name)
 		if err != nil {
 			return "", err
 		}

@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/data/nodeio"
 	"paas/services"
 	"paas/store/command"
 )
@@ -20,7 +21,7 @@ func (s *Manager) ScaleService(ctx context.Context, name cluster.AppName, in api
 		return nil, err
 	}
 	return s.Change(ctx, name, "a plan change", func(st *cluster.State, _ *cluster.App) (command.Command, error) {
-		app, recipe, err := serviceIn(st, name)
+		app, recipe, err := nodeio.ServiceIn(st, name)
 		if err != nil {
 			return nil, err
 		}

@@ -12,6 +12,7 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/server/control"
+	"paas/server/data/nodeio"
 	"paas/services"
 	"paas/services/failover"
 	"paas/store/command"
@@ -21,7 +22,7 @@ func (s *Manager) ChangeStandby(
 	ctx context.Context, name cluster.AppName, in api.ChangeStandby, send func(api.Progress),
 ) (*api.DeployResult, error) {
 	return s.RunTask(ctx, name, send, "the standby was not changed", func(r *control.Report) (string, error) {
-		app, _, err := serviceIn(s.Store.State(), name)
+		app, _, err := nodeio.ServiceIn(s.Store.State(), name)
 		switch {
 		case err != nil:
 			return "", err
@@ -97,7 +98,7 @@ func checkStandbyMode(recipe *services.Recipe, action string) error {
 
 func (s *Manager) addStandby(ctx context.Context, r *control.Report, name cluster.AppName, in api.ChangeStandby) error {
 	st := s.Store.State()
-	app, recipe, err := serviceIn(st, name)
+	app, recipe, err := nodeio.ServiceIn(st, name)
 	if err == nil {
 		err = checkStandbyMode(recipe, in.Action)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/logline"
+	"paas/server/data/nodeio"
 	"paas/services"
 )
 
@@ -16,12 +17,12 @@ const abandonedEvery = 5 * time.Second
 
 // endAbandoned runs services.EndAbandoned in a database until ctx ends.
 func (s *Manager) endAbandoned(ctx context.Context, name cluster.AppName) {
-	if _, recipe, err := serviceIn(s.Store.State(), name); err != nil || !recipe.Has(services.EndAbandoned) {
+	if _, recipe, err := nodeio.ServiceIn(s.Store.State(), name); err != nil || !recipe.Has(services.EndAbandoned) {
 		return
 	}
 	s.Repeat(ctx, abandonedEvery, name, "failed to end a database's abandoned statements", func(ctx context.Context) error {
 		st := s.Store.State()
-		app, _, err := serviceIn(st, name)
+		app, _, err := nodeio.ServiceIn(st, name)
 		if err != nil {
 			return err
 		}
@@ -31,7 +32,7 @@ func (s *Manager) endAbandoned(ctx context.Context, name cluster.AppName) {
 		}
 		ctx, cancel := context.WithTimeout(ctx, measureEvery)
 		defer cancel()
-		_, err = s.scripts.inMember(ctx, member, script{name: services.EndAbandoned})
+		_, err = s.nodes.InMember(ctx, member, nodeio.Script{Name: services.EndAbandoned})
 		return err
 	})
 }
@@ -46,12 +47,12 @@ func (s *Manager) Blockers(ctx context.Context, name cluster.AppName) map[string
 	}
 	found := map[string]string{}
 	for _, link := range app.Links {
-		if _, recipe, err := serviceIn(s.Store.State(), link.To); err != nil || !recipe.Has(services.Blockers) {
+		if _, recipe, err := nodeio.ServiceIn(s.Store.State(), link.To); err != nil || !recipe.Has(services.Blockers) {
 			continue
 		}
 		limited, cancel := context.WithTimeout(ctx, measureEvery)
-		out := logline.Tail{MaxBytes: maxTailBytes}
-		_, err := s.scripts.inPrimary(limited, link.To, script{name: services.Blockers, out: &out})
+		out := logline.Tail{MaxBytes: nodeio.MaxTailBytes}
+		_, err := s.nodes.InPrimary(limited, link.To, nodeio.Script{Name: services.Blockers, Out: &out})
 		cancel()
 		if ctx.Err() != nil {
 			break

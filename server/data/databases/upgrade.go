@@ -11,6 +11,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/data/nodeio"
 	"paas/services"
 	"paas/store/command"
 )
@@ -30,7 +31,7 @@ func (s *Manager) UpgradeService(
 	}
 	return s.RunTask(ctx, name, send, "the upgrade failed; apps still use the same database",
 		func(r *control.Report) (string, error) {
-			app, recipe, err := serviceIn(s.Store.State(), name)
+			app, recipe, err := nodeio.ServiceIn(s.Store.State(), name)
 			switch {
 			case err != nil:
 				return "", err
@@ -82,7 +83,7 @@ func (s *Manager) extend(ctx context.Context, r *control.Report, name cluster.Ap
 		return nil, cluster.Invalid("service", "no extension was added").Because("none was specified").
 			WithHint("for example: paas databases upgrade " + string(name) + " --extensions pgvector")
 	}
-	app, recipe, err := serviceIn(s.Store.State(), name)
+	app, recipe, err := nodeio.ServiceIn(s.Store.State(), name)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +109,7 @@ type upgradeStep struct {
 
 func (s *Manager) take(ctx context.Context, steps []upgradeStep) error {
 	for _, step := range steps {
-		if err := s.scripts.call(ctx, step.in, step.script, step.arg); err != nil {
+		if err := s.nodes.Call(ctx, step.in, step.script, step.arg); err != nil {
 			return fmt.Errorf("%s: %w", step.in, err)
 		}
 	}
@@ -145,7 +146,7 @@ func (s *Manager) beginUpgrade(
 ) (string, error) {
 	wish, err := s.successorOf(ctx, app, recipe, in)
 	if err == nil {
-		err = s.scripts.call(ctx, app.Name, services.Upgradable)
+		err = s.nodes.Call(ctx, app.Name, services.Upgradable)
 	}
 	if err != nil {
 		return "", err
@@ -220,7 +221,7 @@ func (s *Manager) settleUpgrade(ctx context.Context, name cluster.AppName) error
 	case !u.Serves, u.Phase == cluster.UpgradeFollowing && time.Since(u.Since) < cluster.UpgradeRollbackWindow:
 		return nil
 	case u.Phase == cluster.UpgradeSwitching:
-		next, err = cluster.UpgradeFollowing, s.scripts.call(ctx, name, services.Open)
+		next, err = cluster.UpgradeFollowing, s.nodes.Call(ctx, name, services.Open)
 	}
 	if err != nil {
 		return err

@@ -16,22 +16,26 @@ import (
 // markTime limits how long a release command waits for the points of its databases.
 const markTime = 15 * time.Second
 
-// Databases has the backups and the containers of databases.
+// Databases has the containers of databases.
 type Databases interface {
-	Mark(ctx context.Context, db *cluster.App) cluster.DataPoint
-	Restorable(ctx context.Context, p cluster.DataPoint) (time.Time, error)
 	RestoreNeeds(st *cluster.State, v *cluster.Volume) (sizeBytes int64, err error)
-	CheckAvailable(st *cluster.State, v *cluster.Volume) error
 	AwaitOpen(ctx context.Context, db *cluster.App) error
 }
 
-// Volumes has the backups and the users of volumes.
+// Volumes has the data and the users of volumes.
 type Volumes interface {
-	SaveRestorePoint(ctx context.Context, r *control.Report, id cluster.ArchiveID) error
-	MarkBackup(ctx context.Context, v *cluster.Volume, since time.Time) cluster.DataPoint
+	CheckAvailable(st *cluster.State, v *cluster.Volume) error
 	VolumeBytes(ctx context.Context, v *cluster.Volume) int64
-	BackupBytes(ctx context.Context, p cluster.DataPoint) int64
 	AwaitUsers(ctx context.Context, v *cluster.Volume) error
+}
+
+// Backups has the points to which databases and volumes can be restored.
+type Backups interface {
+	Mark(ctx context.Context, db *cluster.App) cluster.DataPoint
+	MarkBackup(ctx context.Context, v *cluster.Volume, since time.Time) cluster.DataPoint
+	SaveRestorePoint(ctx context.Context, r *control.Report, id cluster.ArchiveID) error
+	Restorable(ctx context.Context, p cluster.DataPoint) (time.Time, error)
+	BackupBytes(ctx context.Context, p cluster.DataPoint) int64
 }
 
 // Config configures a Manager.
@@ -39,6 +43,7 @@ type Config struct {
 	Deployer  *deploy.Deployer
 	Databases Databases
 	Volumes   Volumes
+	Backups   Backups
 	// Spaces returns the file systems of a node.
 	Spaces func(cluster.NodeID) []cluster.Space
 }
@@ -98,7 +103,7 @@ func (m *Manager) markAll(ctx context.Context, all []*cluster.App, limit time.Du
 	points := make([]cluster.DataPoint, len(all))
 	var marks sync.WaitGroup
 	for i, db := range all {
-		marks.Go(func() { points[i] = m.config.Databases.Mark(ctx, db) })
+		marks.Go(func() { points[i] = m.config.Backups.Mark(ctx, db) })
 	}
 	marks.Wait()
 	return points

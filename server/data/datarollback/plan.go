@@ -236,7 +236,7 @@ func (p *plan) addDatabase(ctx context.Context, db *cluster.App, entry *api.Data
 			entry.Moment = point.Moment
 		}
 		p.begin.Points[len(p.begin.Points)-1] = point
-		err = cmp.Or(err, p.config.Databases.CheckAvailable(p.st, v), p.checkRoom(v))
+		err = cmp.Or(err, p.config.Volumes.CheckAvailable(p.st, v), p.checkRoom(v))
 	}
 	entry.Behind = max(0, p.begin.At.Sub(entry.Moment))
 	return err
@@ -248,11 +248,11 @@ func (p *plan) checkKept(ctx context.Context, v *cluster.Volume, point cluster.D
 	if kept == nil || kept.Destroyed {
 		return p.unrestorable(point, "the volume with that data was destroyed, or has been used again")
 	}
-	if err := p.config.Databases.CheckAvailable(p.st, kept); err != nil || kept.Node == v.Node {
+	if err := p.config.Volumes.CheckAvailable(p.st, kept); err != nil || kept.Node == v.Node {
 		return err
 	}
 	p.warn("volume %s is copied from node %s first, and stays there", kept.Name, control.NodeName(p.st, kept.Node))
-	return cmp.Or(p.config.Databases.CheckAvailable(p.st, v), p.reserveSpace(v, p.config.Volumes.VolumeBytes(ctx, kept)))
+	return cmp.Or(p.config.Volumes.CheckAvailable(p.st, v), p.reserveSpace(v, p.config.Volumes.VolumeBytes(ctx, kept)))
 }
 
 func (p *plan) unrestorable(point cluster.DataPoint, why string) error {
@@ -271,7 +271,7 @@ func (p *plan) momentOf(ctx context.Context, db *cluster.App, point cluster.Data
 		point.Moment = p.change.at().Truncate(time.Millisecond)
 		p.warn("%s did not respond before %s, so its moment is only as exact as the clocks of the nodes", db.Name, p.change.Release)
 	}
-	moment, err := p.config.Databases.Restorable(ctx, point)
+	moment, err := p.config.Backups.Restorable(ctx, point)
 	switch {
 	case err != nil:
 		return moment, p.unrestorable(point, control.FailureText(err))

@@ -34,7 +34,7 @@ func (m *Manager) RestorePoint(ctx context.Context, app *cluster.App, saved []*c
 	point := &cluster.RestorePoint{At: time.Now().UTC(), Data: m.Mark(ctx, app.Name)}
 	own, matters := volumesOf(st, app), len(m.usedDatabases(st, app)) > 0
 	for _, v := range saved {
-		p := m.config.Volumes.MarkBackup(ctx, v, since)
+		p := m.config.Backups.MarkBackup(ctx, v, since)
 		switch i := slices.IndexFunc(point.Data, p.SameData); {
 		case p.Moment.IsZero():
 		case p.Files != "":
@@ -162,7 +162,7 @@ func (m *Manager) backUp(ctx context.Context, r *control.Report, app *cluster.Ap
 	for _, v := range volumes {
 		if x := scheduledArchive(m.Store.State(), v); x != nil {
 			r.Step("Backing up volume %s of %s", v.Name, v.App)
-			if err := m.config.Volumes.SaveRestorePoint(ctx, r, x.ID); err != nil {
+			if err := m.config.Backups.SaveRestorePoint(ctx, r, x.ID); err != nil {
 				r.Warn("the backup failed, so a rollback cannot return to this moment: " + control.FailureText(err))
 			}
 		}

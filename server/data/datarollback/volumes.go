@@ -109,12 +109,12 @@ func (p *plan) addVolume(ctx context.Context, v *cluster.Volume, point cluster.D
 	}
 	if p.change.SwapsData {
 		entry.Moment, err = p.change.at(), p.checkKept(ctx, v, point)
-	} else if entry.Moment, err = p.config.Databases.Restorable(ctx, point); err != nil {
+	} else if entry.Moment, err = p.config.Backups.Restorable(ctx, point); err != nil {
 		err = p.unrestorable(point, control.FailureText(err))
 	} else if !entry.Moment.Equal(point.Moment) { // a restore point is never thinned, so an older backup is no substitute
 		err = p.unrestorable(point, "no running server has the backup from "+format.Second(point.Moment))
 	} else {
-		err = p.reserveSpace(v, p.config.Volumes.BackupBytes(ctx, point))
+		err = p.reserveSpace(v, p.config.Backups.BackupBytes(ctx, point))
 	}
 	entry.Kept, entry.Behind = p.st.KeptName(owner, v.Name), max(0, p.begin.At.Sub(entry.Moment))
 	entry.Others = slices.DeleteFunc(usersOf(v), func(other cluster.AppName) bool { return other == p.app.Name || !p.visible(other) })
@@ -125,7 +125,7 @@ func (p *plan) addVolume(ctx context.Context, v *cluster.Volume, point cluster.D
 			p.warn("%s has got new code since, which may migrate volume %s again", other, entry.Name)
 		}
 	}
-	return cmp.Or(err, p.config.Databases.CheckAvailable(p.st, v))
+	return cmp.Or(err, p.config.Volumes.CheckAvailable(p.st, v))
 }
 
 // warnOfVolumes tells released clients too if the app's volumes stay.

@@ -169,7 +169,7 @@ func (m *Manager) restore(ctx context.Context, send func(api.Progress), p *api.P
 			return err
 		}
 	}
-	return m.config.Backups.RestoreElsewhere(ctx, from, s.App, node, send)
+	return m.config.Volumes.RestoreElsewhere(ctx, from, s.App, node, send)
 }
 
 // nodeFor returns the node for a service's data: that of its other volumes, or the one on which the plan of p runs it. It

@@ -9,9 +9,13 @@ import (
 	"paas/server/projects"
 )
 
-// Backups restores the data of one app into another.
+// Backups tells whether a volume or a database can be restored.
 type Backups interface {
 	CheckBackup(ctx context.Context, app cluster.AppName, volume cluster.VolumeName) error
+}
+
+// Volumes restores the backup of a volume into another app.
+type Volumes interface {
 	RestoreElsewhere(ctx context.Context, from *cluster.Volume, to cluster.AppName, node cluster.NodeID, send func(api.Progress)) error
 }
 
@@ -20,6 +24,7 @@ type Config struct {
 	Projects  *projects.Manager
 	Databases projects.Databases
 	Backups   Backups
+	Volumes   Volumes
 }
 
 // Manager implements api.EnvironmentService.
