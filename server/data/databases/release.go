@@ -155,7 +155,7 @@ func (s *Manager) buildImage(ctx context.Context, session *deploy.Session, l lau
 	made, err := session.Build(ctx, req, deploy.Tests{})
 	if e, ok := errors.AsType[*cluster.Error](err); ok && e.Kind == cluster.KindBuildFailed && !deploy.Cancelled(err) {
 		// The usual hint is about the source, which a user cannot change here.
-		return nil, e.WithHint("see the output above; to install extensions, builds must reach apt.postgresql.org and deb.debian.org")
+		return nil, e.WithHint("see the output above; to install extensions, builds must reach Debian's package mirrors")
 	}
 	return made, err
 }
