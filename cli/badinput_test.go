@@ -87,7 +87,7 @@ func newBench(t *testing.T) *bench {
 }
 
 func runServerIn(t *testing.T, dir string) *server.Server {
-	s, err := server.New(server.Config{Dir: dir, Listen: "127.0.0.1:0", Name: "node-1", Version: version, PublicHTTPS: 8443})
+	s, err := server.New(server.Config{Dir: dir, Listen: "127.0.0.1:0", Name: "node-1", Version: programVersion(), PublicHTTPS: 8443})
 	if err != nil {
 		t.Fatal(err)
 	}

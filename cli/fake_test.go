@@ -69,7 +69,7 @@ func handlerWith(data *apitest.Data) (http.Handler, error) {
 }
 
 func handlerOf(services api.Services) (http.Handler, error) {
-	h, _, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler), Version: version,
+	h, _, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler), Version: programVersion(),
 		Services: services,
 		Authenticate: func(_ context.Context, bearer string) (rest.Actor, error) {
 			if bearer == onceToken {

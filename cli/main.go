@@ -25,7 +25,7 @@ func runProgram(p *command.Program, args []string, stdin io.Reader, stdout, stde
 		return host.RunGitHook(stdin, stdout)
 	}
 	p.Stdin, p.Out, p.Env, p.Root = stdin, display.NewOutput(stdout, stderr, os.Getenv), os.Getenv, verbs()
-	p.Version, p.ReleaseKey, p.ReleaseURL = version, releaseKey, cmp.Or(p.Env("PAAS_RELEASE_URL"), releaseURL)
+	p.Version, p.ReleaseKey, p.ReleaseURL = programVersion(), releaseKey, cmp.Or(p.Env("PAAS_RELEASE_URL"), releaseURL)
 	command.HideSecretArguments(p.Root, args)
 	var words []string
 	if len(args) > 1 {
@@ -38,7 +38,7 @@ func runProgram(p *command.Program, args []string, stdin io.Reader, stdout, stde
 
 // The linker sets these. Only "make release" sets the last two.
 var (
-	version    = "dev"
+	version    string // read it with programVersion
 	releaseKey string
 	releaseURL string
 )

@@ -140,7 +140,7 @@ func codesPage() string {
 }
 
 func manHead(name string, chapter int) string {
-	return fmt.Sprintf(".TH %s %d \"\" \"paas %s\" \"paas\"\n", strings.ToUpper(name), chapter, version)
+	return fmt.Sprintf(".TH %s %d \"\" \"paas %s\" \"paas\"\n", strings.ToUpper(name), chapter, programVersion())
 }
 
 func section(title, text string) string { return ".SH " + title + "\n" + text + "\n" }

@@ -8,6 +8,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	versions "paas/identity/release/version"
 )
 
 func versionVerb() *command.Verb {
@@ -46,6 +47,23 @@ func newVersionInfo(version string) versionInfo {
 		}
 	}
 	return v
+}
+
+// programVersion returns the version that the linker has set, or else that of a development build.
+func programVersion() string {
+	if version != "" {
+		return version
+	}
+	return newVersionInfo("").development()
+}
+
+// development returns the version of a development build. Go records no commit outside a clone, or in a linked worktree.
+func (v versionInfo) development() string {
+	commit := v.Commit[:min(8, len(v.Commit))]
+	if v.Dirty {
+		commit += "-dirty"
+	}
+	return versions.Development(commit)
 }
 
 func showVersion(_ context.Context, in *command.Invocation) error {

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"paas/identity/release/version"
 )
 
 // buildPackages writes a deb and an rpm with nFPM. They hold files only and run no script: "paas install" sets the
@@ -63,8 +65,13 @@ func installedPath(name string) string {
 
 // packageVersion returns a semantic version. Builds without a tag are ordered by the time of their commit.
 func (j *job) packageVersion() string {
+	stamp := j.time.Format("20060102150405")
+	if version.IsDevelopment(j.version) {
+		number, commit, _ := strings.Cut(j.version, "+")
+		return number + "." + stamp + ".g" + commit
+	}
 	if regexp.MustCompile(`^v?\d+\.\d+\.\d+($|[-+])`).MatchString(j.version) {
 		return j.version
 	}
-	return "0.0.0-" + j.time.Format("20060102150405") + ".g" + strings.NewReplacer("+", "-", ".", "-").Replace(j.version)
+	return "0.0.0-" + stamp + ".g" + strings.NewReplacer("+", "-", ".", "-").Replace(j.version)
 }

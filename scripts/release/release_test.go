@@ -118,6 +118,7 @@ func TestSBOMListsTheLinkedModules(t *testing.T) {
 func TestPackageVersionsBeginWithANumber(t *testing.T) {
 	for version, want := range map[string]string{
 		"v1.2.0": "v1.2.0", "v1.2.0-4-gabc": "v1.2.0-4-gabc", "0123abcd-dirty": "0.0.0-20010909014640.g0123abcd-dirty",
+		"v1.2.0-dev+0123abcd": "v1.2.0-dev.20010909014640.g0123abcd",
 	} {
 		if got := (&job{version: version, time: time.Unix(1e9, 0).UTC()}).packageVersion(); got != want {
 			t.Errorf("%s: %s, want %s", version, got, want)
@@ -126,7 +127,8 @@ func TestPackageVersionsBeginWithANumber(t *testing.T) {
 }
 
 func TestProviderArchiveIsAMirrorThatNodesIgnore(t *testing.T) {
-	for version, dir := range map[string]string{"v1.2.0": "1.2.0", "v1.2.0-3-gabc1234": "1.2.0-3-gabc1234", "abc1234": "0.0.1000000000"} {
+	for version, dir := range map[string]string{"v1.2.0": "1.2.0", "v1.2.0-3-gabc1234": "1.2.0-3-gabc1234", "abc1234": "0.0.1000000000",
+		"v1.2.0-dev+0123abcd": "0.0.1000000000"} {
 		j := &job{version: version, dir: t.TempDir(), time: time.Unix(1e9, 0).UTC()}
 		must(0, j.writeProvider(target{"windows", "amd64"}, []byte("program"), nil))(t)
 		name := "paas-terraform_" + version + "_windows_amd64.zip"
@@ -150,4 +152,22 @@ func TestAnOutdatedToolchainBuildsNoRelease(t *testing.T) {
 	}
 	t.Setenv("FAKE_VERSION", version.Toolchain)
 	must(0, checkToolchain())(t)
+}
+
+func TestATagMustHaveTheNumberOfTheSource(t *testing.T) {
+	dir, own := t.TempDir(), "v"+version.Number
+	must(0, os.WriteFile(filepath.Join(dir, "git"), []byte("#!/bin/sh\n[ $3 != $FAKE_TAG ] || echo $3\n"), 0o755))(t)
+	t.Setenv("PATH", dir)
+	for _, c := range []struct {
+		tag, version string
+		refused      bool
+	}{
+		{own, own, false}, {own + "-rc.1", own + "-rc.1", false}, {own, "v99.0.0", false},
+		{"v99.0.0", "v99.0.0", true}, {"v99.0.0", "v99.0.0-dirty", true}, {own + "1", own + "1", true},
+	} {
+		t.Setenv("FAKE_TAG", c.tag)
+		if err := checkTag(c.version); (err != nil) != c.refused {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
 }

@@ -1,2 +1,2 @@
-// Package version orders the versions of paas, and knows which versions of Go may build it.
+// Package version has the version number of paas, orders its versions, and knows which versions of Go may build it.
 package version

@@ -14,7 +14,11 @@ import (
 var describedRE = cluster.Pattern(`^v?([0-9]+\.[0-9]+\.[0-9]+.*?)(?:-([0-9]+)-g[0-9a-f]+.*)?$`)
 
 // Older reports whether version a precedes b. A version without a number, such as a commit's hash, has no order.
+// A development build has none among the versions with its number, because its commit may be before or after their tags.
 func Older(a, b string) bool {
+	if (IsDevelopment(a) || IsDevelopment(b)) && NumberOf(a) == NumberOf(b) {
+		return false
+	}
 	tagA, commitsA := parse(a)
 	tagB, commitsB := parse(b)
 	return tagA != "" && tagB != "" && cmp.Or(semver.Compare(tagA, tagB), cmp.Compare(commitsA, commitsB)) < 0
