@@ -9,6 +9,7 @@ import (
 
 // TestFailoverThenRecoveryFromABucket loses the host of a Postgres primary under load, and then the rest of the cluster.
 func TestFailoverThenRecoveryFromABucket(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t, plan{kind: "recovery", servers: 1, agents: 1})
 	f.loadImage("postgres:17-trixie")
 	f.loadImage("busybox")
