@@ -41,6 +41,9 @@ func TestTerraformManagesAProject(t *testing.T) {
 
 	for _, drift := range [][]string{{"config", "set", "-p", "shop", "KEY=other"}, {"config", "unset", "-p", "shop", "GREETING"},
 		{"projects", "unprotect", "shop"}, {"projects", "remove", "shop", "legacy"}} {
+		if drift[1] == "remove" { // no app leaves a protected project
+			s.must(s.home, "projects", "unprotect", "shop")
+		}
 		s.must(s.home, drift...)
 		contains(t, strings.Join(drift, " "), s.edit(), "0 added, 1 changed, 0 destroyed")
 	}
