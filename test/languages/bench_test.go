@@ -67,7 +67,7 @@ func benchCases(t *testing.T) []benchCase {
 	}
 }
 
-// TestBenchBuild prints the rows of the table in docs/benchmarks.md. PAAS_BENCH_DOCKER names a docker
+// TestBenchBuild prints its results as rows of a table. PAAS_BENCH_DOCKER names a docker
 // command that builds with BuildKit, if the one on the path cannot.
 func TestBenchBuild(t *testing.T) {
 	b, id := newBuilder(t)
