@@ -71,7 +71,7 @@ func startWebhook(t *testing.T) (url string, heard chan string) {
 // newAlerter returns an alerter for h's server that the test runs step by step.
 func (h *host) newAlerter(m alerts.Querier) *alerts.Alerter {
 	h.t.Helper()
-	a := alerts.New(h.server.Plane, m, h.server.peers)
+	a := alerts.New(h.server.Plane, m, h.server.Components().Peers)
 	controltest.Run(h.t, a.Part().Always...)
 	return a
 }

@@ -37,8 +37,8 @@ type BucketSource struct {
 	// ReadData makes VerifyBucket download the newest backup of each volume.
 	ReadData bool
 
-	// dial replaces the network to the bucket in tests.
-	dial mesh.DialFunc
+	// Dial replaces the network to the bucket in tests.
+	Dial mesh.DialFunc
 }
 
 // BucketBackup describes a backup in a bucket, and the effect of restoring it on each volume.
@@ -52,7 +52,7 @@ type BucketBackup struct {
 
 // open returns the bucket, which the caller closes, and its backups. There is at least one.
 func (s BucketSource) open(ctx context.Context) (*archive.Bucket, statebackup.Repository, []statebackup.Backup, error) {
-	bucket, err := archive.NewBucket(s.Bucket, s.Secret, outgoing.Guard{Inside: true, Dial: s.dial})
+	bucket, err := archive.NewBucket(s.Bucket, s.Secret, outgoing.Guard{Inside: true, Dial: s.Dial})
 	if err != nil {
 		return nil, statebackup.Repository{}, nil, err
 	}

@@ -108,7 +108,7 @@ func TestABucketThatRefusesTheStateIsReported(t *testing.T) {
 	h.await("an event and the metric report it", func() bool {
 		events := slices.Collect(h.server.Store.State().EventsSince(0))
 		return slices.ContainsFunc(events, func(e *cluster.Event) bool { return e.Action == "backup.failed" }) &&
-			strings.Contains(fmt.Sprint(h.server.backups.Part().Metrics(h.server.Store.State())), "["+metric.BackupFailed+"] [1]")
+			strings.Contains(fmt.Sprint(h.server.Components().Backups.Part().Metrics(h.server.Store.State())), "["+metric.BackupFailed+"] [1]")
 	})
 	_, err := RestoreBucket(t.Context(), t.TempDir(), from)
 	wantKind(t, err, cluster.KindNotFound, "backup")
@@ -131,12 +131,12 @@ func TestARestoredFileOffersALogin(t *testing.T) {
 func TestOnlyChangesThatARestoreNeedsMakeABackupDue(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
-		before := fingerprint(h.server.Store.State())
+		before := Fingerprint(h.server.Store.State())
 		if _, err := h.server.Store.Propose(t.Context(), command.NoteBackup{By: control.Platform()}); err != nil ||
-			fingerprint(h.server.Store.State()) != before {
+			Fingerprint(h.server.Store.State()) != before {
 			t.Errorf("a backup makes the next one due: %v", err)
 		}
-		if h.createApp("blog"); fingerprint(h.server.Store.State()) == before {
+		if h.createApp("blog"); Fingerprint(h.server.Store.State()) == before {
 			t.Error("a new app makes no backup due")
 		}
 	})

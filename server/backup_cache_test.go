@@ -85,7 +85,7 @@ func TestARecoveryStillKnowsTheFormerBucket(t *testing.T) {
 		}
 		was := v.server.Store.State()
 		for bucket, want := range map[*cluster.Bucket]int{next.Bucket: 1, v.from.Bucket: 0} {
-			if got := withBucket(was, bucket, cluster.Secret{}).BackupSettings().Former; len(got) != want {
+			if got := WithBucket(was, bucket, cluster.Secret{}).BackupSettings().Former; len(got) != want {
 				t.Errorf("a recovery from %s knows %d former buckets, want %d", bucket.URL, len(got), want)
 			}
 		}

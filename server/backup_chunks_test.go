@@ -36,7 +36,8 @@ func checkMixedArchive(t *testing.T, s *archive.Replicator, released string) {
 	t.Helper()
 	before := slices.Clone(s.Pieces())
 	_, err := s.AddChunks(t.Context(), func(w *chunk.Writer) (archive.Piece, error) {
-		return archive.Piece{Kind: archive.Full, Until: before.End().UnixMilli() + 1}, errorOf(io.WriteString(w, "new"))
+		_, err := io.WriteString(w, "new")
+		return archive.Piece{Kind: archive.Full, Until: before.End().UnixMilli() + 1}, err
 	})
 	var got strings.Builder
 	if err := errors.Join(err, s.Sweep(t.Context(), 0), s.Verify(t.Context(), s.Pieces()), s.Read(t.Context(), s.Pieces(), &got),

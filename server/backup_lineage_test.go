@@ -46,7 +46,7 @@ func (h *host) saveState(marker cluster.AppName) string {
 	h.await("the state is backed up", func() bool {
 		st := h.server.Store.State()
 		done := st.Settings().BackedUpAt.After(st.LookupApp(marker).CreatedAt)
-		id = cmp.Or(h.server.backups.StateBackup(), &api.StateBackup{}).ID
+		id = cmp.Or(h.server.Components().Backups.StateBackup(), &api.StateBackup{}).ID
 		return done && id == st.Settings().BackedUpAt.UTC().Format("20060102-150405.000")
 	})
 	return id

@@ -135,13 +135,13 @@ func TestRestoreIgnoresAnInterruptedOne(t *testing.T) {
 	h := newHostWith(t, realRegistry)
 	backup, _ := h.backup(true)
 	dir := t.TempDir()
-	if err := os.MkdirAll(filepath.Join(dir, restoring, "raft", "old"), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Join(dir, Restoring, "raft", "old"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Restore(t.Context(), dir, testPassphrase, bytes.NewReader(backup)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := os.Stat(filepath.Join(dir, restoring)); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(dir, Restoring)); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the folder of the restore is left: %v", err)
 	}
 }

@@ -28,12 +28,12 @@ func (h *host) addBranch(name cluster.AppName, branch string) error {
 	if _, err := h.server.Store.Propose(ctx, command.MoveRefs{By: control.Platform(), App: name, Born: app.CreatedAt, Moves: moves}); err != nil {
 		return err
 	}
-	return h.server.git.Sync(ctx, name)
+	return h.server.Components().Git.Sync(ctx, name)
 }
 
 // storeCommit writes a commit with a Procfile to an app's repository, and returns its hash. It moves no ref.
 func (h *host) storeCommit(ctx context.Context, app *cluster.App) (string, error) {
-	repos := h.server.git.Repositories()
+	repos := h.server.Components().Git.Repositories()
 	repo, err := repos.Open(ctx, app)
 	if err != nil {
 		return "", err
@@ -61,7 +61,7 @@ func TestAddBranchReachesFollowersThatAreBehind(t *testing.T) {
 		st := m.state()
 		want := st.Repository(app).Hash("refs/heads/topic")
 		for _, h := range m.servers {
-			repos := h.server.git.Repositories()
+			repos := h.server.Components().Git.Repositories()
 			refs, err := repos.Refs(t.Context(), repos.Path(st.LookupApp(app).Key()))
 			if err != nil || len(refs) != 1 || refs["refs/heads/topic"] != want {
 				t.Errorf("%s has the refs %v, %v; want topic at %s", h.dir, refs, err, want)

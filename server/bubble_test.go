@@ -30,11 +30,16 @@ func runInBubble(t *testing.T, name string, test func(*testing.T)) {
 }
 
 // inMemory returns c with the network of the running bubble, if there is one.
-func (c Config) inMemory() Config {
+func inMemory(c Config) Config {
 	if n := memory.Load(); n != nil {
-		c.listen, c.dial = n.Listen, n.Dial
+		c.Overrides.Listen, c.Overrides.Dial = n.Listen, n.Dial
 	}
 	return c
+}
+
+// listenInMemory opens a listener on the network of the running bubble.
+func listenInMemory(address string) (net.Listener, error) {
+	return memory.Load().Listen("tcp", address)
 }
 
 // dial connects to a host, inside or outside a bubble.

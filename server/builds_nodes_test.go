@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -80,7 +81,7 @@ func (b buildBed) onlyBuild() *cluster.Build {
 	b.settledBuild()
 	b.await("the source is deleted", func() bool {
 		return !slices.ContainsFunc(b.group, func(h *host) bool {
-			files, _ := os.ReadDir(h.server.layout.sources())
+			files, _ := os.ReadDir(filepath.Join(h.dir, "build-sources"))
 			return h.stop != nil && len(files) > 0
 		})
 	})
@@ -213,7 +214,7 @@ func TestABuildThatNobodyRepeatsFails(t *testing.T) {
 		first := b.group[0]
 		first.propose(command.StartBuild{By: control.Platform(), App: "blog", Node: first.server.Self, Resumable: true})
 		id := slices.Collect(b.state().Builds("blog"))[0].ID
-		fixture.AddFile(t, first.server.layout.builds(), string(id)+".log", "compiling blog\n")
+		fixture.AddFile(t, filepath.Join(first.dir, "builds"), string(id)+".log", "compiling blog\n")
 		b.stepDown()
 		var log bytes.Buffer
 		if err := first.client.BuildLog(t.Context(), "blog", id, &log); err != nil {

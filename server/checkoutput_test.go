@@ -21,7 +21,7 @@ func TestHealthCheckOutputRequiresTheRoleForLogs(t *testing.T) {
 		a := slices.Collect(h.server.Store.State().ReplicasOf("blog"))[0]
 		o := mesh.Observed{ID: a.ID, Observation: a.Observed}
 		o.Observation.State, o.Observation.Reason = cluster.AllocationUnhealthy, reason+": "+output
-		if err := h.server.fleet.NodeObserved(ctx, a.Node, mesh.News{Observed: []mesh.Observed{o}}); err != nil {
+		if err := h.server.Components().Fleet.NodeObserved(ctx, a.Node, mesh.News{Observed: []mesh.Observed{o}}); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
@@ -33,7 +33,7 @@ func TestHealthCheckOutputRequiresTheRoleForLogs(t *testing.T) {
 		}
 		st := h.server.Store.State()
 		check("state", []any{slices.Collect(st.ReplicasOf("blog")), slices.Collect(st.EventsSince(0))}, false)
-		check("crash log", []any{reason, h.server.fleet.CrashLogs().Of(ctx, a.Node, a.ID)}, true)
+		check("crash log", []any{reason, h.server.Components().Fleet.CrashLogs().Of(ctx, a.Node, a.ID)}, true)
 		for name, role := range map[cluster.UserName]cluster.Role{"vera": cluster.RoleViewer, "dana": cluster.RoleDeveloper} {
 			list, err := h.invite(api.CreateUser{Name: name, Apps: map[cluster.AppName]cluster.Role{"blog": role}}).Processes(ctx, "blog")
 			if err != nil {

@@ -108,7 +108,7 @@ func (h *host) adopt(name string) *host {
 			h.t.Logf("%s said:\n%s", name, other.log)
 		}
 	})
-	if _, err := Join(h.t.Context(), Config{Dir: other.dir, Listen: other.listen, Name: name, Zone: "a"}.inMemory(), h.joinString(identity.RoleServer)); err != nil {
+	if _, err := Join(h.t.Context(), inMemory(Config{Dir: other.dir, Listen: other.listen, Name: name, Zone: "a"}), h.joinString(identity.RoleServer)); err != nil {
 		h.t.Fatal(err)
 	}
 	other.start()
@@ -261,13 +261,13 @@ func TestRecoveryThatDidNotHappenRemovesNobody(t *testing.T) {
 		g := newGroup(t, 3)
 		first, others := g.leader()
 		for _, i := range others {
-			if err := atomicfile.Write(layout{g[i].dir}.recovered(), nil, 0o600); err != nil {
+			if err := atomicfile.Write(PathsOf(g[i].dir).Recovered, nil, 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
 		g[first].stop()
 		next, _ := g.leader()
-		if _, err := os.Stat(layout{g[next].dir}.recovered()); !errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(PathsOf(g[next].dir).Recovered); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("the mark is still there: %v", err)
 		}
 		if nodes, err := g[next].client.Nodes(t.Context()); err != nil || len(nodes) != 3 {
@@ -286,7 +286,7 @@ func TestARemovedServerEnds(t *testing.T) {
 		other := g[(first+2)%3]
 		hasty, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
-		if other.server.ledByNobody(hasty) {
+		if other.server.LedByNobody(hasty) {
 			t.Error("a server that is led takes itself for removed")
 		}
 		if _, err := g[first].client.RemoveNode(t.Context(), string(gone.server.Self), api.RemoveNode{Force: true}); err != nil {

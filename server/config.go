@@ -12,18 +12,14 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"time"
 
 	"paas/api/mesh"
 	"paas/builder"
 	"paas/cluster"
 	"paas/cluster/setting"
 	"paas/identity/release"
-	"paas/internal/issuance"
 	"paas/server/control/settings"
 	"paas/server/deploy"
-	"paas/server/deploy/imageupdates"
-	"paas/server/projects/catalogs"
 	"paas/telemetry"
 )
 
@@ -74,20 +70,8 @@ type Config struct {
 	// never leave this host: apps' addresses begin with http then.
 	PlainLoopback bool
 	Logger        *slog.Logger
-
-	// listen and dial replace the network between hosts in tests.
-	listen func(network, address string) (net.Listener, error)
-	dial   mesh.DialFunc
-	// repositories replaces the Git servers of catalogs in tests.
-	repositories catalogs.Repositories
-	// registries replaces the registries of image updates in tests.
-	registries imageupdates.OpenFunc
-	// asker replaces the system's resolver and the network in tests.
-	asker issuance.Prober
-	// raftTimeout replaces Raft's timeouts and its lease in tests; 0 keeps the store's.
-	raftTimeout time.Duration
-	// images replaces builder.New in tests.
-	images func(builder.Config) (deploy.Images, error)
+	// Overrides is zero except in tests.
+	Overrides Overrides
 }
 
 // seeds returns the cluster settings that c names.
@@ -100,8 +84,8 @@ func (c Config) seeds() setting.Values {
 }
 
 func (c Config) openPort() (net.Listener, error) {
-	if c.listen != nil {
-		return c.listen("tcp", c.Listen)
+	if c.Overrides.Listen != nil {
+		return c.Overrides.Listen("tcp", c.Listen)
 	}
 	return net.Listen("tcp", c.Listen)
 }
@@ -128,8 +112,8 @@ func (c Config) complete() (Config, error) {
 	if c.Name == "" {
 		c.Name = DefaultName("server")
 	}
-	if c.images == nil {
-		c.images = func(b builder.Config) (deploy.Images, error) { return builder.New(b) }
+	if c.Overrides.Images == nil {
+		c.Overrides.Images = func(b builder.Config) (deploy.Images, error) { return builder.New(b) }
 	}
 	if c.Binary == "" {
 		exe, err := os.Executable()
@@ -250,7 +234,7 @@ func DefaultName(role string) string {
 func (s *Server) openImages(c Config) (err error) {
 	secret := s.Sealer.NewMAC()
 	secret.Write([]byte("build cache"))
-	s.images, err = c.images(builder.Config{Dir: s.layout.dir, Cluster: s.trust.settings.ID, Registry: builder.RegistryConfig{Addr: c.RegistryAddr},
+	s.images, err = c.Overrides.Images(builder.Config{Dir: s.layout.dir, Cluster: s.trust.settings.ID, Registry: builder.RegistryConfig{Addr: c.RegistryAddr},
 		Sources: mesh.NewImageSource(s.peers.Transport(), s.NearestServers), Network: c.BuildNetwork, Binary: c.Binary, Logger: c.Logger,
 		CacheSecret: cluster.Redacted(secret.Sum(nil)),
 		Limits:      c.BuildLimits, AdjustLimits: func(own builder.Limits) builder.Limits {

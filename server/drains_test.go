@@ -82,7 +82,7 @@ func TestDrainsFilterLogs(t *testing.T) {
 		}
 		return m
 	}
-	h.await("the pumps run", func() bool { return len(h.server.observer.DrainStates()) == 3 })
+	h.await("the pumps run", func() bool { return len(h.server.Components().Observer.DrainStates()) == 3 })
 	text, err := cbor.Marshal([]logline.Stream{
 		{Labels: []string{"app", "blog", "source", "app"}, Lines: []logline.Entry{{At: 1, Text: "a"}}},
 		{Labels: []string{"app", "shop", "source", "router"}, Lines: []logline.Entry{{At: 2, Text: "b"}}},
@@ -111,9 +111,9 @@ func TestDrainsFilterLogs(t *testing.T) {
 	if err := h.client.RemoveDrain(t.Context(), "blog-https"); err != nil {
 		t.Fatal(err)
 	}
-	h.await("the pump ends", func() bool { return len(h.server.observer.DrainStates()) == 2 })
+	h.await("the pump ends", func() bool { return len(h.server.Components().Observer.DrainStates()) == 2 })
 	h.restart()
-	h.await("the pumps run again", func() bool { return len(h.server.observer.DrainStates()) == 2 })
+	h.await("the pumps run again", func() bool { return len(h.server.Components().Observer.DrainStates()) == 2 })
 }
 
 func TestAnAppsTokenMakesDrainsOfThatApp(t *testing.T) {
@@ -171,7 +171,7 @@ func TestDrainCountersIncludeAllServers(t *testing.T) {
 		t.Fatal(err)
 	}
 	g.await("both servers have the drain", func() bool {
-		return len(g[0].server.observer.DrainStates()) == 1 && len(g[1].server.observer.DrainStates()) == 1
+		return len(g[0].server.Components().Observer.DrainStates()) == 1 && len(g[1].server.Components().Observer.DrainStates()) == 1
 	})
 	for i, h := range g {
 		text, err := cbor.Marshal([]logline.Stream{{Labels: []string{"app", "blog", "source", "app"},

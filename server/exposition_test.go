@@ -20,7 +20,7 @@ func TestExpositionOfOneHost(t *testing.T) {
 		agent := h.member(identity.RoleAgent)
 		reading := metric.SampleSet{}
 		reading.Add(metric.NodeCPUs, 7)
-		h.server.observer.AddSamples(agent.ID, []metric.SampleSet{reading}, time.Now())
+		h.server.Components().Observer.AddSamples(agent.ID, []metric.SampleSet{reading}, time.Now())
 		ask := func(query string) (int, string) {
 			req := h.get("/metrics" + query)
 			req.Header.Set("Authorization", "Bearer "+h.token)

@@ -54,7 +54,7 @@ func (s *Server) assemble(c Config, began time.Time) error {
 		LogDir: s.layout.builds(), TempDir: s.layout.tmp(), LogWriter: s.observer.LogWriter, Rehearse: s.rehearse,
 		Pool: pool, Sources: sources})
 	s.git, err = githost.New(p, githost.Config{Deployer: deployer, Peers: s.peers, ApplyPush: s.applyPush,
-		Dir: s.layout.git(), HookDir: s.layout.hooks(), TempDir: s.layout.tmp(), Socket: s.layout.socket(), Listen: c.listen})
+		Dir: s.layout.git(), HookDir: s.layout.hooks(), TempDir: s.layout.tmp(), Socket: s.layout.socket(), Listen: c.Overrides.Listen})
 	if err != nil {
 		return err
 	}
@@ -85,7 +85,7 @@ func (s *Server) assemble(c Config, began time.Time) error {
 		s.git.Part(), pool.Part(), sources.Part(), deployer.Part(),
 		s.assembleRehearsals(deployer, sessions),
 		code.Part(pipeline.Config{Databases: s.databases, Apps: apps.Decider{Plane: p}, Checkout: checkout, Actor: auth.ActorOf}),
-		registries.New(p, registries.Config{Check: s.images.CheckLogin, Lookup: c.asker.Lookup}).Part(),
+		registries.New(p, registries.Config{Check: s.images.CheckLogin, Lookup: c.Overrides.Prober.Lookup}).Part(),
 		manager.Part(),
 		s.diskPart(func(full *cluster.Error) { deployer.StopBuilds(full); pool.FailLocal(full) }, manager.Trim),
 		s.observer.Part(),
@@ -101,7 +101,7 @@ func (s *Server) assemble(c Config, began time.Time) error {
 func (s *Server) assembleData(c Config, deployer *deploy.Deployer, sessions *mesh.SessionServer) {
 	reports, spaces := s.fleet.Volumes(), s.fleet.Spaces().Of
 	s.backups = backups.New(s.Plane, backups.Config{Sessions: sessions, Peers: s.peers, OneOffs: s.fleet.OneOffs(),
-		Reports: reports, Spaces: spaces, ServerName: c.Name, Dial: c.dial,
+		Reports: reports, Spaces: spaces, ServerName: c.Name, Dial: c.Overrides.Dial,
 		Folder: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})
 	s.volumes = volumes.New(s.Plane, volumes.Config{Backups: s.backups, Sessions: sessions, Reports: reports, Spaces: spaces})
 	s.databases = databases.New(s.Plane, databases.Config{Deployer: deployer, Sessions: sessions, Backups: s.backups, Volumes: s.volumes})
@@ -113,7 +113,7 @@ func (s *Server) assembleBase(c Config) error {
 	s.Databases = datarefs.Databases(s.Plane)
 	s.peers = control.NewPeering(s.book, s.dialer, mesh.NewHandover(s.listener.Addr()), s.Log)
 	s.settings = settings.New(s.Plane, s.peers)
-	s.joins = &joinService{Plane: s.Plane, authority: s.trust.authority, alone: c.Alone, dial: c.dial}
+	s.joins = &joinService{Plane: s.Plane, authority: s.trust.authority, alone: c.Alone, dial: c.Overrides.Dial}
 	return s.openImages(c)
 }
 
@@ -129,7 +129,7 @@ func (s *Server) assembleNodes(c Config) (domains *certs.Manager, sessions *mesh
 		return nil, nil, err
 	}
 	s.fleet = fleet.New(s.Plane, fleet.Config{Welcome: s.settings.Welcome, Samples: s.observer.AddSamples})
-	domains = certs.New(s.Plane, certs.Config{Asker: c.asker, HTTPSPort: c.PublicHTTPS,
+	domains = certs.New(s.Plane, certs.Config{Asker: c.Overrides.Prober, HTTPSPort: c.PublicHTTPS,
 		Edge: s.trust.edge, Routes: s.fleet.Assigner().Routes})
 	sessions = mesh.NewSessionServer(mesh.SessionServerConfig{
 		Events: s.fleet, Calls: domains.RouterCalls(), Sign: s.joins.renew, PlanRestart: s.fleet.PlanRestart,
@@ -146,7 +146,7 @@ func (s *Server) clusterPart(data *backups.Manager) control.Part {
 			{Name: "servers", Run: (&members{s.Plane, s.peers}).Run},
 			{Name: "backups of the state", Run: (&stateBackups{state, data}).Run},
 		},
-		Always: []control.Loop{{Name: "base domain", Run: func(ctx context.Context) error { return s.WatchDomain(ctx, s.cfg.asker.Resolve) }}},
+		Always: []control.Loop{{Name: "base domain", Run: func(ctx context.Context) error { return s.WatchDomain(ctx, s.cfg.Overrides.Prober.Resolve) }}},
 		Routes: []control.PeerRoute{control.ServerRoute("GET /trust", s.serveTrust), control.ServerRoute("GET /position", s.ServePosition)},
 		API: func(all *api.Services) {
 			all.Joins = s.joins

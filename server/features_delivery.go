@@ -50,9 +50,9 @@ func (s *Server) assembleDelivery(
 		Apply: commits.ApplyReview, Open: func(u cluster.Unit) (reviews.Repository, error) { return remotes.Open(u) }})
 	remotes = sources.New(s.Plane, sources.Config{Deployer: deployer, Projects: commits, GitHub: github, TempDir: s.layout.tmp(),
 		Checked: reviewer.Check})
-	library := catalogs.New(s.Plane, catalogs.Config{Repositories: cmp.Or[catalogs.Repositories](c.repositories, remotes)})
+	library := catalogs.New(s.Plane, catalogs.Config{Repositories: cmp.Or[catalogs.Repositories](c.Overrides.Catalogs, remotes)})
 	images := imageupdates.New(s.Plane, imageupdates.Config{Pipeline: deployer, BackUp: s.backups.BackUp, Mark: rollbacks.RestorePoint,
-		Open: c.registries})
+		Open: c.Overrides.Registries})
 	parts = append(parts, images.Part(), github.Part(), remotes.Part(), reviewer.Part(), ssh.Part(), s.auth.CredentialPart(ssh), library.Part())
 	return parts, remotes.Checkout(s.git.Checkout), nil
 }

@@ -34,7 +34,7 @@ func TestATerminalThroughAFollowerEnds(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.await("the server leads", func() bool {
-			at, err := h.server.AwaitLeader(t.Context(), holdTime)
+			at, err := h.server.AwaitLeader(t.Context(), HoldTime)
 			return err == nil && at.Term != nil
 		})
 		body := endedBody{make(chan struct{})}
@@ -43,7 +43,7 @@ func TestATerminalThroughAFollowerEnds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		resp, err := (&toLeader{Plane: h.server.Plane, transport: switching{body}}).RoundTrip(req)
+		resp, err := h.server.ToLeader(switching{body}).RoundTrip(req)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -298,7 +298,7 @@ func (c *clone) pushUntil(what string) {
 
 // pushes counts those that the server has not done with.
 func (h *host) pushes() int {
-	return h.server.git.Pushes()
+	return h.server.Components().Git.Pushes()
 }
 
 // deployment awaits the end of the app's newest deployment and returns it.

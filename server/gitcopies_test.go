@@ -16,7 +16,7 @@ import (
 // onDisk is the record of a repository on a host's disk.
 func (h *host) onDisk(app cluster.AppName) map[string]string {
 	h.t.Helper()
-	g := h.server.git
+	g := h.server.Components().Git
 	if _, err := os.Stat(g.Repositories().Path(cluster.AppKey(app))); err != nil {
 		return nil
 	}
@@ -42,7 +42,7 @@ func (g group) awaitCopies(app cluster.AppName, ref, hash string) {
 		if h.stop == nil {
 			continue
 		}
-		git := h.server.git
+		git := h.server.Components().Git
 		if _, err := git.Repositories().Output(h.t.Context(), git.Repositories().Path(cluster.AppKey(app)), nil, "fsck", "--full", "--strict", "--connectivity-only"); err != nil {
 			h.t.Errorf("%s: %v", h.name, err)
 		}

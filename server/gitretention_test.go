@@ -26,7 +26,7 @@ import (
 func (h *host) collectLater() {
 	h.t.Helper()
 	h.ageRepository()
-	if err := h.server.git.Collect(h.t.Context()); err != nil {
+	if err := h.server.Components().Git.Collect(h.t.Context()); err != nil {
 		h.t.Fatal(err)
 	}
 }
@@ -76,7 +76,7 @@ func TestExpiredBranchLeavesAllServersAndCanBeRestored(t *testing.T) {
 	c.must("push", "paas", "main:idle")
 	g.awaitCopies("blog", "refs/heads/idle", idle)
 	first, _ = g.leader()
-	if err := g[first].server.git.ExpireBranches(t.Context()); err != nil {
+	if err := g[first].server.Components().Git.ExpireBranches(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	g[first].expireBranches(181, 196)
@@ -133,7 +133,7 @@ func TestUnreachableShallowCommitIsNoCorruption(t *testing.T) {
 	next := c.commit(nil)
 	c.must("push", "paas", "main")
 	g.awaitCopies("blog", "refs/heads/main", next)
-	if !follower.server.git.Repositories().Complete(t.Context(), repo, []string{old}) {
+	if !follower.server.Components().Git.Repositories().Complete(t.Context(), repo, []string{old}) {
 		t.Error("the follower has discarded its repository")
 	}
 }
@@ -154,8 +154,8 @@ func TestCollectionKeepsReleasesAndTheirLFSFiles(t *testing.T) {
 	c.must("reset", "--hard", "HEAD~2")
 	c.commit(map[string]string{"a.png": "current"})
 	c.must("push", "-f", "paas", "main", ":dropped")
-	repos, repo := h.server.git.Repositories(), filepath.Join(h.dir, "git", "blog.git")
-	if err := h.server.git.Collect(t.Context()); err != nil {
+	repos, repo := h.server.Components().Git.Repositories(), filepath.Join(h.dir, "git", "blog.git")
+	if err := h.server.Components().Git.Collect(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if due, _ := git.CollectionDue(repo); !due {
@@ -201,18 +201,18 @@ func TestPushAndBackupDuringACollectionLoseNothing(t *testing.T) {
 	h.collectLater()
 	h.ageRepository()
 	repo := filepath.Join(h.dir, "git", "blog.git")
-	if !h.server.git.Repositories().Complete(t.Context(), repo, []string{old}) {
+	if !h.server.Components().Git.Repositories().Complete(t.Context(), repo, []string{old}) {
 		t.Fatal("the commit was deleted too early for this test")
 	}
 
 	// git runs this hook when the collection creates its first ref. It waits until the test has closed the pipe.
-	pipe, hook := filepath.Join(t.TempDir(), "pipe"), filepath.Join(layout{h.dir}.hooks(), "reference-transaction")
+	pipe, hook := filepath.Join(t.TempDir(), "pipe"), filepath.Join(h.dir, "hooks", "reference-transaction")
 	err := errors.Join(syscall.Mkfifo(pipe, 0o600), os.WriteFile(hook, []byte("#!/bin/sh\nrm \"$0\"; cat '"+pipe+"'\n"), 0o700))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var work errgroup.Group
-	work.Go(func() error { return h.server.git.Collect(t.Context()) })
+	work.Go(func() error { return h.server.Components().Git.Collect(t.Context()) })
 	var paused *os.File
 	h.await("the collection runs", func() bool {
 		paused, _ = os.OpenFile(pipe, os.O_WRONLY|syscall.O_NONBLOCK, 0) // fails until the hook reads
@@ -233,7 +233,7 @@ func TestPushAndBackupDuringACollectionLoseNothing(t *testing.T) {
 		t.Fatalf("%v\n%s", err, said.String())
 	}
 
-	if h.server.git.Repositories().Complete(t.Context(), repo, []string{unused}) {
+	if h.server.Components().Git.Repositories().Complete(t.Context(), repo, []string{unused}) {
 		t.Error("the collection deleted nothing")
 	}
 	after, _ := h.backup(true)
@@ -260,7 +260,7 @@ func TestPaasTomlTurnsGitRetentionOff(t *testing.T) {
 	c.must("push", "paas", "main:idle")
 	h.expireBranches(0, 1000, 2000)
 	h.collectLater()
-	if due, _ := git.CollectionDue(h.server.git.Repositories().Path(cluster.AppKey("blog"))); !due {
+	if due, _ := git.CollectionDue(h.server.Components().Git.Repositories().Path(cluster.AppKey("blog"))); !due {
 		t.Error("the repository was collected")
 	}
 	if refs := c.refs(); !strings.Contains(refs, "refs/heads/idle") {

@@ -157,6 +157,13 @@ func makeHost(t testing.TB, images func(*stubImages, builder.Config) (deploy.Ima
 	return h
 }
 
+func (h *host) config() Config {
+	return inMemory(Config{Dir: h.dir, Listen: h.listen, SSH: h.ssh, Name: h.name, Zone: "a", Version: "test",
+		PublicHTTPS: 8443, ACME: h.acme, Domain: h.domain, Logger: slog.New(slog.NewTextHandler(h.log, nil)),
+		Overrides: Overrides{Prober: h.asker, Catalogs: h.catalogs, Registries: h.registry.open, Images: h.images.open,
+			RaftTimeout: h.raftTimeout}})
+}
+
 // start runs a server on the directory, with the agent's replicas as they are.
 func (h *host) start() {
 	h.t.Helper()
@@ -168,9 +175,7 @@ func (h *host) start() {
 		}
 		return err != nil
 	})
-	s, err := New(Config{Dir: h.dir, Listen: h.listen, Name: h.name, Zone: "a", Version: "test", PublicHTTPS: 8443, ACME: h.acme, Domain: h.domain, asker: h.asker,
-		repositories: h.catalogs, SSH: h.ssh, registries: h.registry.open,
-		Logger: slog.New(slog.NewTextHandler(h.log, nil)), images: h.images.open, raftTimeout: h.raftTimeout}.inMemory())
+	s, err := New(h.config())
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -220,6 +225,7 @@ func (h *host) start() {
 func (h *host) startAgent() {
 	ctx, cancel := context.WithCancel(context.Background())
 	gone := make(chan struct{})
+	h.agent.name = h.name
 	go func() { defer close(gone); h.agent.run(ctx, h.server) }()
 	h.stopAgent = func() {
 		cancel()
@@ -240,7 +246,7 @@ func (h *host) restart() {
 func (h *host) awaitConnected() {
 	h.t.Helper()
 	h.session()
-	h.await("the node is connected", func() bool { return errorOf(h.server.front.sessions.Node(h.server.Self)) == nil })
+	h.await("the node is connected", func() bool { return errorOf(h.server.Components().Sessions.Node(h.server.Self)) == nil })
 }
 
 // as returns a client with another token.
@@ -565,6 +571,7 @@ type stubAgent struct {
 	disk *stubDisk
 	t    testing.TB
 	node *identity.Node // nil: the server's own
+	name string         // of the server's own node
 	zone string
 	mu   sync.Mutex
 	runs int
@@ -611,7 +618,7 @@ func (a *stubAgent) run(ctx context.Context, s *Server) {
 }
 
 func (a *stubAgent) connect(ctx context.Context, s *Server) error {
-	node, name, zone := s.Node(), s.cfg.Name, "a"
+	node, name, zone := s.Node(), a.name, "a"
 	if a.node != nil {
 		node, name, zone = a.node, "agent-"+string(a.node.ID), a.zone
 	}

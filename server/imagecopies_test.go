@@ -78,7 +78,7 @@ func (m made) Fetch(ctx context.Context, c cluster.Content, take func(io.Reader,
 
 // has reports whether a host's own registry has an image, on its disk.
 func (h *host) has(image cluster.Image) bool {
-	return h.server.images.(*realImages).Has(h.t.Context(), image)
+	return h.server.Components().Images.(*realImages).Has(h.t.Context(), image)
 }
 
 // imageOf is the image of an app's newest release.
@@ -143,7 +143,7 @@ func TestDamagedImageIsMended(t *testing.T) {
 	image := g[at].imageOf("blog")
 	g.await("every server has the image", func() bool { return g[0].has(image) && g[1].has(image) && g[2].has(image) })
 	for i, h := range g {
-		h.server.images.(*realImages).made.bytes = nil // there is nothing but what servers have
+		h.server.Components().Images.(*realImages).made.bytes = nil // there is nothing but what servers have
 		files, err := filepath.Glob(filepath.Join(h.dir, "registry/blobs/docker/registry/v2/blobs/sha256/*/*/data"))
 		if err != nil || len(files) != 3 {
 			t.Fatal(files, err)

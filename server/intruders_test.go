@@ -40,11 +40,11 @@ func (h *host) intruders() []intruder {
 		}
 		return n
 	}
-	own, longAgo := h.server.trust.authority, time.Now().Add(-identity.NodeLife-time.Hour)
+	own, longAgo := h.server.Trust().Authority(), time.Now().Add(-identity.NodeLife-time.Hour)
 	all := []intruder{
 		{"nobody", nil, nil},
 		{"an agent of the cluster", h.member(identity.RoleAgent), []string{mesh.ALPNSession, mesh.ALPNPeer, mesh.ALPNTunnel}},
-		{"the authority of private hosts", issue(h.server.trust.edge, identity.RoleServer, time.Now()), nil},
+		{"the authority of private hosts", issue(h.server.Trust().Edge(), identity.RoleServer, time.Now()), nil},
 	}
 	for _, role := range []identity.Role{identity.RoleServer, identity.RoleAgent} {
 		removed := h.member(role)
@@ -161,7 +161,7 @@ func (h *host) get(path string) *http.Request {
 func (h *host) awaitRoster(cond func(*cluster.Roster) bool) {
 	h.t.Helper()
 	h.await("the roster is known at the port", func() bool {
-		return cond(h.server.book.Roster())
+		return cond(h.server.KnownRoster())
 	})
 }
 
@@ -222,7 +222,7 @@ func TestRemovedAgentIsOutAtOnceAndRenewsNothing(t *testing.T) {
 				t.Error("a removed node got a session")
 			}
 		}
-		if _, err := h.server.joins.renew(t.Context(), mesh.Peer{ID: n.ID, Role: identity.RoleAgent}, csr); err == nil {
+		if _, err := h.server.RenewNode(t.Context(), mesh.Peer{ID: n.ID, Role: identity.RoleAgent}, csr); err == nil {
 			t.Error("a removed node got a certificate")
 		}
 		if strings.Contains(h.log.String(), "panic") {

@@ -70,11 +70,11 @@ func Join(ctx context.Context, c Config, j identity.JoinString) (*cluster.Roster
 			in.IPs = append(in.IPs, a.Unmap())
 		}
 	}
-	n, joined, err := api.JoinCluster(ctx, c.dial, j, key, in)
+	n, joined, err := api.JoinCluster(ctx, c.Overrides.Dial, j, key, in)
 	if err != nil {
 		return nil, err
 	}
-	t, err := fetchTrust(ctx, c.dial, n, &joined.Roster, j.Addresses)
+	t, err := fetchTrust(ctx, c.Overrides.Dial, n, &joined.Roster, j.Addresses)
 	if err != nil {
 		return nil, err
 	}

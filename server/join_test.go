@@ -19,40 +19,40 @@ func TestServerThatJoinsMayBeCutOffAnywhere(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		j := h.joinString(identity.RoleServer)
-		c := Config{Dir: filepath.Join(t.TempDir(), "data"), Listen: heldport.Address(t), Name: "new", Zone: "b"}.inMemory()
-		l := layout{c.Dir}
+		c := inMemory(Config{Dir: filepath.Join(t.TempDir(), "data"), Listen: heldport.Address(t), Name: "new", Zone: "b"})
+		l := PathsOf(c.Dir)
 		if _, err := Join(t.Context(), c, j); err != nil {
 			t.Fatal(err)
 		}
-		first, err := identity.LoadNode(l.node())
+		first, err := identity.LoadNode(l.Node)
 		if err != nil {
 			t.Fatal(err)
 		}
 		// The key comes back as if the end had come before it was removed, and then file
 		// after file is not there yet.
 		again := filepath.Join(t.TempDir(), "again")
-		for _, missing := range []string{"", l.joined(), l.settings(), l.sealKey(), filepath.Join(l.node(), "node.pem")} {
-			writeKeyOf(t, first, l.joinKey())
+		for _, missing := range []string{"", l.Joined, l.Settings, l.SealKey, filepath.Join(l.Node, "node.pem")} {
+			writeKeyOf(t, first, l.JoinKey)
 			if missing != "" {
 				if err := os.Rename(missing, again); err != nil {
 					t.Fatal(err)
 				}
 			}
-			_, err := New(Config{Dir: c.Dir, Listen: "127.0.0.1:0", images: (&stubImages{}).open})
+			_, err := New(Config{Dir: c.Dir, Listen: "127.0.0.1:0", Overrides: Overrides{Images: (&stubImages{}).open}})
 			wantKind(t, err, cluster.KindConflict, "join_unfinished")
 			if _, err := Join(t.Context(), c, j); err != nil {
 				t.Fatal(err)
 			}
-			n, err := identity.LoadNode(l.node())
+			n, err := identity.LoadNode(l.Node)
 			if err != nil || n.ID != first.ID || n.Role != identity.RoleServer {
 				t.Fatalf("without %q the host became %v, %v, not %v again", missing, n, err, first)
 			}
-			for _, file := range []string{l.settings(), l.sealKey(), l.roster(), l.joined()} {
+			for _, file := range []string{l.Settings, l.SealKey, l.Roster, l.Joined} {
 				if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 					t.Errorf("%s: %v, %v", file, info, err)
 				}
 			}
-			if _, err := os.Stat(l.joinKey()); err == nil {
+			if _, err := os.Stat(l.JoinKey); err == nil {
 				t.Error("the key of the join is left behind")
 			}
 		}
@@ -85,14 +85,14 @@ func lastBlock(data []byte) int {
 func TestServerDoesNotStartFromAnAgentsDirectory(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
-		n := identitytest.Node(t, h.server.trust.authority, cluster.NodeID(identity.NewID()), identity.RoleAgent)
-		l := layout{t.TempDir()}
-		if err := n.Save(l.node()); err != nil {
+		n := identitytest.Node(t, h.server.Trust().Authority(), cluster.NodeID(identity.NewID()), identity.RoleAgent)
+		l := PathsOf(t.TempDir())
+		if err := n.Save(l.Node); err != nil {
 			t.Fatal(err)
 		}
-		_, err := New(Config{Dir: l.dir, Listen: "127.0.0.1:0", images: (&stubImages{}).open})
+		_, err := New(Config{Dir: l.Dir, Listen: "127.0.0.1:0", Overrides: Overrides{Images: (&stubImages{}).open}})
 		wantKind(t, err, cluster.KindConflict, "role")
-		if _, err := os.Stat(l.sealKey()); err == nil {
+		if _, err := os.Stat(l.SealKey); err == nil {
 			t.Error("a new cluster was begun in it")
 		}
 	})

@@ -203,12 +203,12 @@ func TestJoinStringsAreMadeWithinLimits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		for _, in := range []api.CreateJoin{{}, {Role: identity.RoleNone}, {Role: identity.RoleAgent, TTL: time.Second},
-			{Role: identity.RoleAgent, TTL: maxJoinLife + time.Second}} {
+			{Role: identity.RoleAgent, TTL: MaxJoinLife + time.Second}} {
 			_, err := h.client.CreateJoin(t.Context(), in)
 			wantKind(t, err, cluster.KindInvalid, "")
 		}
 		made, err := h.client.CreateJoin(t.Context(), api.CreateJoin{Role: identity.RoleServer})
-		if err != nil || !made.Server || made.CreatedBy != "tester" || made.ExpiresAt.Sub(made.CreatedAt) != defaultJoinLife {
+		if err != nil || !made.Server || made.CreatedBy != "tester" || made.ExpiresAt.Sub(made.CreatedAt) != DefaultJoinLife {
 			t.Fatalf("made %+v, %v", made, err)
 		}
 		// Nothing that is kept or told holds the secret.
@@ -293,10 +293,10 @@ func listenPlain(t testing.TB) string {
 // TestAHostForItselfMakesNoJoinString: nobody could ever use one of "paas up".
 func TestAHostForItselfMakesNoJoinString(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		alone := &joinService{Plane: controltest.New(t), alone: true}
+		alone := JoinsOfALoneServer(controltest.New(t))
 		_, err := alone.CreateJoin(t.Context(), api.CreateJoin{Role: identity.RoleAgent})
 		wantKind(t, err, cluster.KindConflict, "alone")
-		forServer, forAgent, err := alone.first(t.Context())
+		forServer, forAgent, err := alone.First(t.Context())
 		if err != nil || forServer != nil || forAgent != nil {
 			t.Errorf("its console shows %v, %v, %v", forServer, forAgent, err)
 		}

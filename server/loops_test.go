@@ -40,7 +40,7 @@ func TestLeaderPreparesUntilItsWritesAreTaken(t *testing.T) {
 	go func() { stopped <- c.Store.Run(ctx) }()
 	select {
 	case <-ran:
-	case <-time.After(longEnough):
+	case <-time.After(time.Minute):
 		t.Error("the leader's work never began")
 	}
 	cancel()

@@ -11,7 +11,6 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/identity"
 	"paas/server/data/backupfile"
 	"paas/store"
 )
@@ -21,20 +20,20 @@ func TestServerWithoutAPartOfItsStateChangesNothing(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
 		h.stop()
-		l, aside := layout{h.dir}, filepath.Join(t.TempDir(), "aside")
+		l, aside := PathsOf(h.dir), filepath.Join(t.TempDir(), "aside")
 		refused := func() {
 			t.Helper()
-			_, err := New(Config{Dir: h.dir, Listen: h.listen, images: h.images.open}.inMemory())
+			_, err := New(inMemory(Config{Dir: h.dir, Listen: h.listen, Overrides: Overrides{Images: h.images.open}}))
 			wantKind(t, err, cluster.KindConflict, "state_missing")
 		}
-		for _, part := range []string{l.raft(), store.LogPath(l.raft()), l.sealKey(), l.settings(), l.node()} {
+		for _, part := range []string{l.Raft, store.LogPath(l.Raft), l.SealKey, l.Settings, l.Node} {
 			if err := os.Rename(part, aside); err != nil {
 				t.Fatal(err)
 			}
-			if refused(); !missing(part) || IsNew(h.dir) {
+			if refused(); !Missing(part) || IsNew(h.dir) {
 				t.Errorf("%s was created again, or the directory counts as new", part)
 			}
-			if part == l.raft() { // a log without entries is no better
+			if part == l.Raft { // a log without entries is no better
 				empty, err := store.Open(store.Config{Dir: part, Node: h.server.Self})
 				if err != nil || empty.Close() != nil {
 					t.Fatal(err)
@@ -55,11 +54,11 @@ func TestServerWithoutAPartOfItsStateChangesNothing(t *testing.T) {
 func TestInterruptedFirstStartContinues(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := makeHost(t, nil)
-		begun, err := openTrust(layout{h.dir}, "localhost", sans{}, time.Now())
+		begun, err := OpenTrust(h.dir, nil, time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if h.start(); h.server.ClusterID() != begun.settings.ID {
+		if h.start(); h.server.ClusterID() != begun.ClusterID() {
 			t.Error("the second start made another cluster")
 		}
 	})
@@ -68,7 +67,7 @@ func TestInterruptedFirstStartContinues(t *testing.T) {
 func TestNoChangeIsAcknowledgedIntoADeletedLog(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
-		if err := os.RemoveAll(layout{h.dir}.raft()); err != nil {
+		if err := os.RemoveAll(PathsOf(h.dir).Raft); err != nil {
 			t.Fatal(err)
 		}
 		if err := h.set("build-time=1m"); cluster.KindOf(err) != cluster.KindUnavailable {
@@ -81,15 +80,15 @@ func TestBackupsHaveTheKeyInUseAndVerificationChecksIt(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const passphrase = "correct horse"
 		h := newHost(t)
-		key := layout{h.dir}.sealKey()
+		key := PathsOf(h.dir).SealKey
 		var good, bad bytes.Buffer
 		if err := errors.Join(os.Remove(key), h.client.Backup(t.Context(), api.MakeBackup{Passphrase: passphrase}, &good)); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Restore(t.Context(), t.TempDir(), passphrase, &good); err != nil || !missing(key) {
-			t.Errorf("restore: %v; seal.key is still missing: %v", err, missing(key))
+		if _, err := Restore(t.Context(), t.TempDir(), passphrase, &good); err != nil || !Missing(key) {
+			t.Errorf("restore: %v; seal.key is still missing: %v", err, Missing(key))
 		}
-		if err := (&trust{sealKey: identity.NewSealKey()}).writeStateBackup(&bad, h.server.Store.State(), passphrase); err != nil {
+		if err := WriteBackupWithAnotherKey(&bad, h.server.Store.State(), passphrase); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := backupfile.Verify(passphrase, &bad); err == nil || !strings.Contains(err.Error(), "does not decrypt") {

@@ -24,7 +24,7 @@ func (h *host) others(members ...cluster.Member) *control.Peering {
 		h.t.Fatal(err)
 	}
 	b.Update(&cluster.Roster{Members: members})
-	return control.NewPeering(b, &mesh.Dialer{Connect: dial, Node: h.server.node.Load, Addresses: b.Addresses}, nil, log)
+	return control.NewPeering(b, &mesh.Dialer{Connect: dial, Node: h.server.Node, Addresses: b.Addresses}, nil, log)
 }
 
 // silentServers are n servers that take connections and say nothing, until whoever
@@ -33,7 +33,7 @@ func silentServers(t *testing.T, n int) (members []cluster.Member, all chan stru
 	t.Helper()
 	all, left = make(chan struct{}, n), &atomic.Int64{}
 	for i := range n {
-		l, err := memory.Load().Listen("tcp", fmt.Sprintf("192.0.2.%d:7443", i+1))
+		l, err := listenInMemory(fmt.Sprintf("192.0.2.%d:7443", i+1))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -63,8 +63,7 @@ func TestSilentServersAreAskedTogether(t *testing.T) {
 		defer cancel()
 		done := make(chan int, 1)
 		go func() {
-			m := &members{h.server.Plane, h.others(list...)}
-			done <- len(m.positions(ctx, list))
+			done <- len(h.server.Positions(ctx, h.others(list...), list))
 		}()
 		for range list {
 			select {

@@ -94,7 +94,7 @@ func (m *model) check() error {
 	if err := m.refreshViews(); err != nil {
 		return err
 	}
-	routes := m.leader().server.fleet.Assigner().Routes(m.state()).Table().Routes
+	routes := m.leader().server.Components().Fleet.Assigner().Routes(m.state()).Table().Routes
 	errs := []error{m.observeProjects(before), m.observeApps(), m.observeConnections(), m.observeImages(before), m.observeVolumes(),
 		m.observeSettings(), m.observeSignIn(routes), m.checkAccess(routes), m.checkRules(routes), m.checkReach(),
 		m.observeWhatIf(), m.observeCatalogs(), m.observeUpdates()}

@@ -25,13 +25,13 @@ const bucketDelay = 25 * time.Second
 func (h *host) useBucketInMemory(s3 *fakes3.Server) BucketSource {
 	h.t.Helper()
 	address, web := heldport.Address(h.t), &http.Server{Handler: s3}
-	l, err := memory.Load().Listen("tcp", address)
+	l, err := listenInMemory(address)
 	h.must(err)
 	s3.Objects = map[string][]byte{}
 	go func() { _ = web.Serve(l) }() // until Close
 	h.t.Cleanup(func() { _ = web.Close() })
 	from := h.useBucketAt("http://" + address)
-	from.dial = dial
+	from.Dial = dial
 	return from
 }
 

@@ -28,7 +28,7 @@ func TestDrainFollowsARename(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	h.await("the pumps run", func() bool { return len(h.server.observer.DrainStates()) == 2 })
+	h.await("the pumps run", func() bool { return len(h.server.Components().Observer.DrainStates()) == 2 })
 	if _, err := h.client.RenameApp(t.Context(), "blog", api.RenameApp{Name: "weblog"}); err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestSecondCreationLeavesTheFirstAlone(t *testing.T) {
 		}
 		in := api.CreateService{Kind: "postgres", Name: "db"}
 		// The service is called directly, so that it has cleaned up when a call returns.
-		databases := h.server.databases
+		databases := h.server.Components().Databases
 		first := make(chan error, 1)
 		var running sync.WaitGroup
 		defer running.Wait()
@@ -170,7 +170,7 @@ func TestServerForgetsOldNames(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	h.await("the pumps run", func() bool { return len(h.server.observer.DrainStates()) == 2 })
+	h.await("the pumps run", func() bool { return len(h.server.Components().Observer.DrainStates()) == 2 })
 	if _, err := h.client.RenameApp(t.Context(), "blog", api.RenameApp{Name: "weblog"}); err != nil {
 		t.Fatal(err)
 	}
@@ -179,8 +179,8 @@ func TestServerForgetsOldNames(t *testing.T) {
 	}
 	h.mustDeploy("weblog", procfile("web: ok\n")) // the scheduler and the assigner have seen both changes
 	h.await("the drains and the trail have seen them", func() bool {
-		counted := h.server.observer.EventCounts("shop") == nil && h.server.observer.EventCounts("weblog") != nil
-		return counted && len(h.server.observer.DrainStates()) == 1
+		counted := h.server.Components().Observer.EventCounts("shop") == nil && h.server.Components().Observer.EventCounts("weblog") != nil
+		return counted && len(h.server.Components().Observer.DrainStates()) == 1
 	})
 	s := h.server
 	h.stop()

@@ -34,7 +34,7 @@ func TestNodeGoesDownAndComesBack(t *testing.T) {
 			}
 			return nodes[0].State
 		}
-		began := h.server.fleet.LastHeartbeat(h.server.Self) // the lease runs from the last heartbeat
+		began := h.server.Components().Fleet.LastHeartbeat(h.server.Self) // the lease runs from the last heartbeat
 		h.stopAgent()
 		h.await("the node is down", func() bool { return state() == cluster.NodeDown })
 		if took := time.Since(began); took < mesh.NodeLease || took > mesh.NodeLease+20*time.Second {
@@ -283,7 +283,7 @@ func TestOperatorsTakeANodeOutOfService(t *testing.T) {
 func TestARemovedNodeIsForgotten(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
-		f := h.server.fleet
+		f := h.server.Components().Fleet
 		n := cluster.Node{ID: "0000000000000001", Name: "gone", Zone: "a", Router: true}
 		h.propose(command.RegisterNode{By: control.Platform(), Node: n})
 		h.await("the router is heard", func() bool { // a pass over the state before forgets it as a stranger
@@ -309,7 +309,7 @@ func TestNobodySpeaksForAnotherHostsReplicas(t *testing.T) {
 		if err != nil || len(list.Allocations) != 1 {
 			t.Fatalf("%+v, %v", list, err)
 		}
-		id, f := list.Allocations[0].ID, h.server.fleet
+		id, f := list.Allocations[0].ID, h.server.Components().Fleet
 		for want, node := range []cluster.NodeID{"0000000000000001", h.server.Self} {
 			said := mesh.Observed{ID: id, Observation: list.Allocations[0].Observed, Log: []string{"words"}}
 			if err := f.NodeObserved(t.Context(), node, mesh.News{Observed: []mesh.Observed{said}}); err != nil {

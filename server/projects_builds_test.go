@@ -71,7 +71,7 @@ func TestAReleaseKeepsAKeyedDigestOfItsBuild(t *testing.T) {
 		h.must(err)
 		plan, _ := h.plan(file.Project)
 		h.must(errorOf(project.Apply(ctx, h.client, file, plan, func(string) func(api.Progress) { return nil })))
-		_, r := releasedApp(t, h.server.Store.State(), "shop-web")
+		r := h.currentRelease("shop-web")
 		plain := file.Project.Services[0].Build.Digest
 		if r.SourceDigest == "" || r.SourceDigest == plain {
 			t.Errorf("the release has the digest %q", r.SourceDigest)

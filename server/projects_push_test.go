@@ -141,7 +141,7 @@ func TestAPushToAProjectSurvivesItsLeader(t *testing.T) {
 
 	c.h.must(c.h.client.DestroyProject(t.Context(), "shop", "shop", false))
 	g.await("the repository is removed", func() bool {
-		_, err := os.Stat(c.h.server.git.Repositories().Path("project.shop"))
+		_, err := os.Stat(c.h.server.Components().Git.Repositories().Path("project.shop"))
 		return os.IsNotExist(err)
 	})
 	c.h.must(errorOf(c.h.client.CreateProject(t.Context(), api.CreateProject{Name: "shop"})))

@@ -90,7 +90,7 @@ func TestRenameWaitsForNothing(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
 		h.mustDeploy("blog", procfile("web: ok\n"))
-		leave, err := h.server.leader.deployer.Turn(t.Context(), control.NewReport(nil), "blog", "a deployment by ada")
+		leave, err := h.server.Components().Deployer.Turn(t.Context(), control.NewReport(nil), "blog", "a deployment by ada")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -49,16 +49,16 @@ func TestCertificateIsRenewed(t *testing.T) {
 func TestCertificatesFromAClockThatWasAheadHaveNoLastingEffect(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h, ahead := makeHost(t, nil), time.Now().AddDate(0, 0, 40)
-		created, err := openTrust(layout{h.dir}, "localhost", sans{ips: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback}}, ahead)
+		created, err := OpenTrust(h.dir, []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback}, ahead)
 		if err != nil {
 			t.Fatal(err)
 		}
 		h.start()
 		h.login()
 
-		h.server.node.Store(created.node) // as if it were renewed while the server runs
-		time.Sleep(renewCheck + time.Second)
-		agent, err := created.authority.NewNode("0123456789abcdef", identity.RoleAgent, nil, ahead)
+		h.server.SetNode(created.Node()) // as if it were renewed while the server runs
+		time.Sleep(RenewCheck + time.Second)
+		agent, err := created.Authority().NewNode("0123456789abcdef", identity.RoleAgent, nil, ahead)
 		if err != nil || !agent.NeedsRenewal(time.Now()) {
 			t.Fatalf("an agent would keep its certificate: %v", err)
 		}

@@ -26,7 +26,7 @@ func stoppedWith(b *testing.B, large *cluster.State) *host {
 	own, all := h.server.Store.State().Snapshot(), large.Snapshot()
 	all.Index, all.Settings, all.Tokens = own.Index+all.Index, own.Settings, own.Tokens
 	all.Nodes = append(all.Nodes, own.Nodes...)
-	dir := layout{dir: h.dir}.raft()
+	dir := PathsOf(h.dir).Raft
 	if err := os.RemoveAll(dir); err != nil {
 		b.Fatal(err)
 	}
@@ -46,7 +46,7 @@ func BenchmarkScaleUnrelatedChange(b *testing.B) {
 		h.start()
 		spend := func(change bool) float64 {
 			for i := range int(size) {
-				h.server.fleet.NodeAlive(scale.NodeID(i), mesh.Heartbeat{})
+				h.server.Components().Fleet.NodeAlive(scale.NodeID(i), mesh.Heartbeat{})
 			}
 			start, cpu := time.Now(), scale.CPUTime()
 			for i := range changes {

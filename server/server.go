@@ -121,12 +121,12 @@ func (s *Server) open(c Config, now time.Time) error {
 	if s.book, err = control.OpenAddressBook(l.roster(), self, log); err != nil {
 		return err
 	}
-	s.dialer = &mesh.Dialer{Node: s.node.Load, Addresses: s.addressesOf, Met: s.book.RecordAddress, Connect: c.dial}
+	s.dialer = &mesh.Dialer{Node: s.node.Load, Addresses: s.addressesOf, Met: s.book.RecordAddress, Connect: c.Overrides.Dial}
 	if !c.Alone {
 		s.raft = store.NewTransport(self, raftPeers{s.dialer})
 	}
 	state, err := store.Open(store.Config{Dir: l.raft(), Node: self, Transport: s.raft, Logger: c.Logger,
-		HeartbeatTimeout: c.raftTimeout, LeaderLease: c.raftTimeout})
+		HeartbeatTimeout: c.Overrides.RaftTimeout, LeaderLease: c.Overrides.RaftTimeout})
 	if err != nil {
 		return err
 	}

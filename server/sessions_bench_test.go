@@ -88,7 +88,7 @@ func startBenchAgents(b *testing.B, h *host, size scale.Size) (cause func(event 
 	}
 	dir := b.TempDir()
 	for i := range int(size) {
-		n, err := h.server.trust.authority.NewNode(scale.NodeID(i), identity.RoleAgent, nil, time.Now())
+		n, err := h.server.Trust().Authority().NewNode(scale.NodeID(i), identity.RoleAgent, nil, time.Now())
 		check(err)
 		check(n.Save(filepath.Join(dir, string(n.ID))))
 	}

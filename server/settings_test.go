@@ -31,7 +31,7 @@ func TestFlagsOfOneServerApplyWhicheverLeads(t *testing.T) {
 		flagged.stop()
 		flagged.start()
 		everywhere := func() bool {
-			return !slices.ContainsFunc(g, func(h *host) bool { return h.server.settings.Welcome().ACME != want })
+			return !slices.ContainsFunc(g, func(h *host) bool { return h.server.Welcome().ACME != want })
 		}
 		g.await("all servers have the flags of a follower", everywhere)
 

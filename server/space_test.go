@@ -185,6 +185,6 @@ func (h *host) askGit(path string) (int, string) {
 	h.t.Helper()
 	r := httptest.NewRequest(http.MethodGet, "/git/blog.git/"+path, nil)
 	w := httptest.NewRecorder()
-	h.server.git.ServeHTTP(w, r.WithContext(rest.WithActor(r.Context(), rest.Actor{Name: "tester"})))
+	h.server.Components().Git.ServeHTTP(w, r.WithContext(rest.WithActor(r.Context(), rest.Actor{Name: "tester"})))
 	return w.Code, w.Body.String()
 }

@@ -280,10 +280,9 @@ func (x *trial) withEveryRole(c change, attempt func(*trial) string) {
 	}
 }
 
-var (
-	namesARole = regexp.MustCompile(`requires the (cluster-wide )?(developer )?role|[Aa]sk an owner`)
-	markup     = regexp.MustCompile(`(?s)^.*<main[^>]*>|</main.*|(<[^>]*>|\s)+`)
-)
+var namesARole = regexp.MustCompile(`requires the (cluster-wide )?(developer )?role|[Aa]sk an owner`)
+
+var markup = regexp.MustCompile(`(?s)^.*<main[^>]*>|</main.*|(<[^>]*>|\s)+`)
 
 // wantVerdict reports whether the change was made. A refusal must be about a role, and must leave no trace.
 func (x *trial) wantVerdict(c change, role, told string) bool {

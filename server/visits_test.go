@@ -26,7 +26,7 @@ func TestAVisitorGetsCodesOnlyForTheirApp(t *testing.T) {
 			must(errorOf(h.client.ChangeTraffic(ctx, app, api.ChangeTraffic{SignIn: new(true)})))
 		}
 		routed := func(app cluster.AppName) *cluster.RouteSignIn {
-			return h.server.fleet.Assigner().Routes(h.server.Store.State()).Of(app).Routes[0].SignIn
+			return h.server.Components().Fleet.Assigner().Routes(h.server.Store.State()).Of(app).Routes[0].SignIn
 		}
 		protect("blog")
 		protect("shop")

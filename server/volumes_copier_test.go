@@ -178,8 +178,8 @@ func TestANewCopyIsNotMissingFromAnOlderReport(t *testing.T) {
 			t.Fatal(err)
 		}
 		st := h.server.Store.State()
-		h.server.fleet.NodeAlive(node, mesh.Heartbeat{Volumes: &mesh.VolumeReport{}})
-		if v, err := st.Volume("blog", "copy"); err != nil || h.server.fleet.Volumes().Missing(st, v) {
+		h.server.Components().Fleet.NodeAlive(node, mesh.Heartbeat{Volumes: &mesh.VolumeReport{}})
+		if v, err := st.Volume("blog", "copy"); err != nil || h.server.Components().Fleet.Volumes().Missing(st, v) {
 			t.Errorf("the copy counts as missing; %v", err)
 		}
 	})
@@ -220,7 +220,7 @@ func TestACopyWithOlderServersIsCompleteOrGone(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h, source, other := withTwoNodes(t, "web: ok\n")
 		h.agent.disk.write(source.ID, "all files")
-		a := h.server.volumes
+		a := h.server.Components().Volumes
 		clone := command.BeginCopy{App: "blog", Name: "copy", Node: other.agent.node.ID,
 			Copy: cluster.VolumeCopy{Kind: cluster.CopyClone, From: "data", Source: source.ID}}
 		for _, full := range []bool{true, false} {

@@ -213,7 +213,7 @@ func TestLargeUploadsPassThroughAFollower(t *testing.T) {
 		first.raftTimeout = steadyLead
 		g, ctx := growGroup(t, first, 3), t.Context()
 		first.createApp("blog")
-		c, files := g[1].client, strings.Repeat("x", 3*replayBytes)
+		c, files := g[1].client, strings.Repeat("x", 3*ReplayBytes)
 		if _, err := c.CreateVolume(ctx, "blog", api.CreateVolume{Name: "data", Node: g[2].name}); err != nil {
 			t.Fatal(err)
 		}

@@ -14,7 +14,7 @@ import (
 // leaveFree makes the server believe that each node has this much free disk space.
 func (h *host) leaveFree(freeBytes int64) {
 	for n := range h.server.Store.State().Nodes() {
-		h.server.fleet.Spaces().Record(n.ID, []cluster.Space{{Path: "/", TotalBytes: 2 * freeBytes, FreeBytes: freeBytes}})
+		h.server.Components().Fleet.Spaces().Record(n.ID, []cluster.Space{{Path: "/", TotalBytes: 2 * freeBytes, FreeBytes: freeBytes}})
 	}
 }
 

@@ -254,7 +254,7 @@ func TestOnlyAMissingVolumeIsReplaced(t *testing.T) {
 		h.awaitVolume("data", "is missing", func(v *api.VolumeInfo) bool { return v.Missing })
 		want := metric.SampleSet{Labels: []string{"app", "blog", "volume", "data"}}
 		want.Add(metric.VolumeMissing, 1)
-		if got := h.server.fleet.Part().Metrics(h.server.Store.State()); !reflect.DeepEqual(got, []metric.SampleSet{want}) {
+		if got := h.server.Components().Fleet.Part().Metrics(h.server.Store.State()); !reflect.DeepEqual(got, []metric.SampleSet{want}) {
 			t.Errorf("readings: %+v", got)
 		}
 		id := cluster.VolumeName(lost.ID)
@@ -320,7 +320,7 @@ func TestANewLeaderRollsBackAnUnrecordedCopy(t *testing.T) {
 			if phase == "cloning" {
 				begin = command.BeginVolume{By: control.Platform(), App: "blog", Name: "copy", Node: other.agent.node.ID}
 			}
-			h.server.volumes.Filling("blog", "copy") // of a request that never ends
+			h.server.Components().Volumes.Filling("blog", "copy") // of a request that never ends
 			h.propose(begin)
 			h.awaitVolume("data", "is in that phase", func(v *api.VolumeInfo) bool { return (v.UsedBy == "") == (phase == "copying") })
 			other.stopAgent()
