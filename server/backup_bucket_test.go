@@ -1,9 +1,10 @@
-package server
+//go:build slow
+
+package server_test
 
 import (
 	"bytes"
 	"fmt"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,129 +16,125 @@ import (
 	"paas/cluster/metric"
 	"paas/internal/testutil/fakes3"
 	"paas/internal/testutil/heldport"
+	"paas/server"
 	"paas/server/control"
+	"paas/server/servertest"
 	"paas/store/command"
 )
 
-// useBucket gives the host a bucket.
-func (h *host) useBucket(s3 *fakes3.Server) BucketSource {
-	h.t.Helper()
-	s3.Objects = map[string][]byte{}
-	web := httptest.NewServer(s3)
-	h.t.Cleanup(web.Close)
-	return h.useBucketAt(web.URL)
-}
-
-func (h *host) useBucketAt(server string) BucketSource {
-	h.t.Helper()
-	from := BucketSource{Bucket: &cluster.Bucket{URL: server + "/backups", KeyID: "id", Region: "here"}, Secret: "secret"}
-	if err := h.client.SetBackupStorage(h.t.Context(), api.BackupStorage{Bucket: from.Bucket, Secret: from.Secret}); err != nil {
-		h.t.Fatal(err)
-	}
-	key, err := h.client.BackupKey(h.t.Context())
-	if err != nil {
-		h.t.Fatal(err)
-	}
-	from.Passphrase = cluster.Redacted(key.Key)
-	return from
-}
-
 // wantLogin requires that a restored server offers a login until it is used.
-func (h *host) wantLogin() {
-	h.t.Helper()
+func wantLogin(h *servertest.Host) {
+	h.T.Helper()
 	var token string
 	for range 2 { // as on two starts
-		h.await("the server offers a login", func() bool {
-			token, _ = h.server.OneTimeToken(h.t.Context())
+		h.Await("the server offers a login", func() bool {
+			token, _ = h.Server.OneTimeToken(h.T.Context())
 			return token != ""
 		})
 	}
-	if _, err := h.as(token).Login(h.t.Context(), api.Login{Name: "again"}); err != nil {
-		h.t.Fatal(err)
+	if _, err := h.As(token).Login(h.T.Context(), api.Login{Name: "again"}); err != nil {
+		h.T.Fatal(err)
 	}
-	if again, err := h.server.OneTimeToken(h.t.Context()); again != "" || err != nil {
-		h.t.Errorf("another login is offered: %v", err)
+	if again, err := h.Server.OneTimeToken(h.T.Context()); again != "" || err != nil {
+		h.T.Errorf("another login is offered: %v", err)
 	}
 }
 
 func TestTheBucketAloneRestoresApps(t *testing.T) {
 	t.Parallel()
-	h, s3 := newHostWith(t, realRegistry), &fakes3.Server{}
-	h.createApp("blog")
-	c := newClone(h, "blog")
-	c.commit(procfile("web: ok\n"))
-	c.must("push", "paas", "main")
-	image, refs, from := h.imageOf("blog"), c.refs(), h.useBucket(s3)
-	h.await("the backup is noted", func() bool { return !h.server.Store.State().Settings().BackedUpAt.IsZero() })
-	h.await("the API shows it", func() bool {
-		storage, err := h.client.BackupStorage(t.Context())
+	h, s3 := servertest.NewHostWith(t, servertest.RealRegistry), &fakes3.Server{}
+	h.CreateApp("blog")
+	c := servertest.NewClone(h, "blog")
+	c.Commit(servertest.Procfile("web: ok\n"))
+	c.Must("push", "paas", "main")
+	image, refs, from := h.ImageOf("blog"), c.Refs(), h.UseBucket(s3)
+	h.Await("the backup is noted", func() bool { return !h.Server.Store.State().Settings().BackedUpAt.IsZero() })
+	h.Await("the API shows it", func() bool {
+		storage, err := h.Client.BackupStorage(t.Context())
 		return err == nil && storage.State != nil && storage.State.ID != "" && storage.State.Failure == ""
 	})
 
 	dir, wrong := filepath.Join(t.TempDir(), "data"), from
 	wrong.Passphrase = "correct horse"
-	_, err := RestoreBucket(t.Context(), dir, wrong)
-	wantKind(t, err, cluster.KindInvalid, "passphrase")
-	_, err = RestoreBucket(t.Context(), dir, from) // the original runs
-	wantKind(t, err, cluster.KindConflict, "backup")
+	_, err := server.RestoreBucket(t.Context(), dir, wrong)
+	servertest.WantKind(t, err, cluster.KindInvalid, "passphrase")
+	_, err = server.RestoreBucket(t.Context(), dir, from) // the original runs
+	servertest.WantKind(t, err, cluster.KindConflict, "backup")
 	if _, err := os.Stat(dir); err == nil {
 		t.Error("a restore that was refused made its directory")
 	}
 
-	h.stop()
-	h.dir, h.listen, h.agent = dir, heldport.Address(t), newStubAgent(t)
-	if b, err := RestoreBucket(t.Context(), dir, from); err != nil || b.Images != 1 || b.Repositories != 1 {
+	h.Stop()
+	h.Dir, h.Listen, h.Agent = dir, heldport.Address(t), servertest.NewStubAgent(t)
+	if b, err := server.RestoreBucket(t.Context(), dir, from); err != nil || b.Images != 1 || b.Repositories != 1 {
 		t.Fatalf("restored %+v, %v", b, err)
 	}
-	h.start()
-	h.wantLogin()
-	h.await("the app runs", func() bool { return h.agent.running("blog") == 1 })
-	if got := c.retarget(h, "blog").refs(); !h.has(image) || got != refs {
+	h.Start()
+	wantLogin(h)
+	h.Await("the app runs", func() bool { return h.Agent.Running("blog") == 1 })
+	if got := c.Retarget(h, "blog").Refs(); !h.HasImage(image) || got != refs {
 		t.Errorf("the image is missing, or the repository has\n%s, and had\n%s", got, refs)
 	}
-	h.await("the restored cluster has backups of its own", func() bool {
-		all, _ := ListBucket(t.Context(), from)
+	h.Await("the restored cluster has backups of its own", func() bool {
+		all, _ := server.ListBucket(t.Context(), from)
 		return len(all) > 1 && all[0].RestoredAt.IsZero() && !all[len(all)-1].RestoredAt.IsZero()
 	})
 }
 
 func TestABucketThatRefusesTheStateIsReported(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	from := h.useBucket(&fakes3.Server{Refuses: "cluster-"})
-	h.await("an event and the metric report it", func() bool {
-		events := slices.Collect(h.server.Store.State().EventsSince(0))
+	h := servertest.NewHost(t)
+	from := h.UseBucket(&fakes3.Server{Refuses: "cluster-"})
+	h.Await("an event and the metric report it", func() bool {
+		events := slices.Collect(h.Server.Store.State().EventsSince(0))
 		return slices.ContainsFunc(events, func(e *cluster.Event) bool { return e.Action == "backup.failed" }) &&
-			strings.Contains(fmt.Sprint(h.server.Components().Backups.Part().Metrics(h.server.Store.State())), "["+metric.BackupFailed+"] [1]")
+			strings.Contains(fmt.Sprint(h.Server.Components().Backups.Part().Metrics(h.Server.Store.State())), "["+metric.BackupFailed+"] [1]")
 	})
-	_, err := RestoreBucket(t.Context(), t.TempDir(), from)
-	wantKind(t, err, cluster.KindNotFound, "backup")
+	_, err := server.RestoreBucket(t.Context(), t.TempDir(), from)
+	servertest.WantKind(t, err, cluster.KindNotFound, "backup")
 }
 
 func TestARestoredFileOffersALogin(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h := newHost(t)
-		backup, _ := h.backup(false)
-		h.stop()
-		h.dir, h.listen = h.dir+"-restored", heldport.Address(t)
-		if _, err := RestoreFile(t.Context(), h.dir, testPassphrase, bytes.NewReader(backup)); err != nil {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		backup, _ := h.Backup(false)
+		h.Stop()
+		h.Dir, h.Listen = h.Dir+"-restored", heldport.Address(t)
+		if _, err := server.RestoreFile(t.Context(), h.Dir, servertest.Passphrase, bytes.NewReader(backup)); err != nil {
 			t.Fatal(err)
 		}
-		h.start()
-		h.wantLogin()
+		h.Start()
+		wantLogin(h)
 	})
 }
 
 func TestOnlyChangesThatARestoreNeedsMakeABackupDue(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h := newHost(t)
-		before := Fingerprint(h.server.Store.State())
-		if _, err := h.server.Store.Propose(t.Context(), command.NoteBackup{By: control.Platform()}); err != nil ||
-			Fingerprint(h.server.Store.State()) != before {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		before := server.Fingerprint(h.Server.Store.State())
+		if _, err := h.Server.Store.Propose(t.Context(), command.NoteBackup{By: control.Platform()}); err != nil ||
+			server.Fingerprint(h.Server.Store.State()) != before {
 			t.Errorf("a backup makes the next one due: %v", err)
 		}
-		if h.createApp("blog"); Fingerprint(h.server.Store.State()) == before {
+		if h.CreateApp("blog"); server.Fingerprint(h.Server.Store.State()) == before {
 			t.Error("a new app makes no backup due")
+		}
+	})
+}
+
+func TestARecoveryStillKnowsTheFormerBucket(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		v := servertest.NewOffsiteVolume(t)
+		v.BackUp("first")
+		next := v.UseBucketInMemory(&fakes3.Server{Refuses: ".pack"})
+		if storage, err := v.Client.BackupStorage(t.Context()); err != nil || storage.State != nil {
+			t.Errorf("the new bucket has the status of the former one: %+v, %v", storage.State, err)
+		}
+		was := v.Server.Store.State()
+		for bucket, want := range map[*cluster.Bucket]int{next.Bucket: 1, v.From.Bucket: 0} {
+			if got := server.WithBucket(was, bucket, cluster.Secret{}).BackupSettings().Former; len(got) != want {
+				t.Errorf("a recovery from %s knows %d former buckets, want %d", bucket.URL, len(got), want)
+			}
 		}
 	})
 }

@@ -1,50 +1,39 @@
-package server
+package server_test
 
 import (
-	"context"
+	"bytes"
+	"errors"
 	"io"
-	"net/http"
 	"strings"
 	"testing"
 
-	"paas/cluster"
+	"paas/api"
+	"paas/server"
+	"paas/server/servertest"
 )
 
-// roundTripper is a leader that answers as the test likes.
-type roundTripper func(*http.Request) (*http.Response, error)
-
-func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
-
-// A server that does not lead may say so late, when a part of a large body is gone:
-// the rest of it alone must not go to the next one.
-func TestHalfABodyIsSentToNobody(t *testing.T) {
-	for _, c := range []struct {
-		name  string
-		reads bool // the first leader a part of the body
-		tries int
-	}{{"said at once", false, 2}, {"said late", true, 1}} {
-		tries := 0
-		to := &toLeader{Plane: deposedLeader(t), transport: roundTripper(func(r *http.Request) (*http.Response, error) {
-			tries++
-			if tries == 1 {
-				if c.reads {
-					_, _ = io.CopyN(io.Discard, r.Body, 10)
-				}
-				return &http.Response{StatusCode: http.StatusServiceUnavailable, Header: http.Header{headerNotLeading: {"1"}}, Body: http.NoBody}, nil
-			}
-			_, _ = io.Copy(io.Discard, r.Body)
-			return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, nil
-		})}
-		ctx, end := context.WithCancel(t.Context())
-		req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://paas/v1/deploy", io.MultiReader(strings.NewReader("source"), strings.NewReader(" and more")))
-		if err != nil {
+func TestLargeUploadsPassThroughAFollower(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		first := servertest.MakeHost(t, nil)
+		first.RaftTimeout = servertest.SteadyLead
+		g, ctx := servertest.GrowGroup(t, first, 3), t.Context()
+		first.CreateApp("blog")
+		c, files := g[1].Client, strings.Repeat("x", 3*server.ReplayBytes)
+		if _, err := c.CreateVolume(ctx, "blog", api.CreateVolume{Name: "data", Node: g[2].Name}); err != nil {
 			t.Fatal(err)
 		}
-		req.ContentLength = -1 // as a server has it
-		resp, err := to.RoundTrip(req)
-		if (err != nil) != c.reads || c.reads && cluster.KindOf(err) != cluster.KindUnavailable || tries != c.tries {
-			t.Errorf("%s: %v, %v after %d tries", c.name, resp, err, tries)
+		var exported bytes.Buffer
+		err := errors.Join(c.ImportVolume(ctx, "blog", "data", strings.NewReader(files), nil), c.DownloadVolume(ctx, "blog", "data", &exported))
+		if err != nil || exported.String() != files {
+			t.Fatalf("%d bytes have returned; %v", exported.Len(), err)
 		}
-		end()
-	}
+		disk := g[2].Agent.Disk
+		disk.With(func() { disk.Full, disk.Breaks = true, true })
+		if err := c.ImportVolume(ctx, "blog", "data", strings.NewReader(files), nil); err == nil || !strings.Contains(err.Error(), "disk is full") {
+			t.Errorf("a refusal during the upload arrives as %v", err)
+		}
+		if c.DownloadVolume(ctx, "blog", "data", io.Discard) == nil {
+			t.Error("an export that breaks has ended well")
+		}
+	})
 }

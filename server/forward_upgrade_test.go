@@ -1,9 +1,12 @@
-package server
+package server_test
 
 import (
 	"context"
 	"net/http"
 	"testing"
+
+	"paas/server"
+	"paas/server/servertest"
 )
 
 // endedBody is a body that says when it is closed.
@@ -31,10 +34,10 @@ func (s switching) RoundTrip(*http.Request) (*http.Response, error) {
 // of the answer. When the request is over the body ends all the same, and the server
 // does not.
 func TestATerminalThroughAFollowerEnds(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h := newHost(t)
-		h.await("the server leads", func() bool {
-			at, err := h.server.AwaitLeader(t.Context(), HoldTime)
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		h.Await("the server leads", func() bool {
+			at, err := h.Server.AwaitLeader(t.Context(), server.HoldTime)
 			return err == nil && at.Term != nil
 		})
 		body := endedBody{make(chan struct{})}
@@ -43,7 +46,7 @@ func TestATerminalThroughAFollowerEnds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		resp, err := h.server.ToLeader(switching{body}).RoundTrip(req)
+		resp, err := h.Server.ToLeader(switching{body}).RoundTrip(req)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,4 +1,4 @@
-package server
+package server_test
 
 import (
 	"net/http"
@@ -12,16 +12,18 @@ import (
 	"paas/identity/identitytest"
 	"paas/internal/testutil/fixture"
 	"paas/internal/testutil/heldport"
+	"paas/server"
 	"paas/server/control"
+	"paas/server/servertest"
 )
 
 func TestServerThatJoinsMayBeCutOffAnywhere(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h := newHost(t)
-		j := h.joinString(identity.RoleServer)
-		c := inMemory(Config{Dir: filepath.Join(t.TempDir(), "data"), Listen: heldport.Address(t), Name: "new", Zone: "b"})
-		l := PathsOf(c.Dir)
-		if _, err := Join(t.Context(), c, j); err != nil {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		j := h.JoinString(identity.RoleServer)
+		c := servertest.InMemory(server.Config{Dir: filepath.Join(t.TempDir(), "data"), Listen: heldport.Address(t), Name: "new", Zone: "b"})
+		l := server.PathsOf(c.Dir)
+		if _, err := server.Join(t.Context(), c, j); err != nil {
 			t.Fatal(err)
 		}
 		first, err := identity.LoadNode(l.Node)
@@ -38,9 +40,9 @@ func TestServerThatJoinsMayBeCutOffAnywhere(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			_, err := New(Config{Dir: c.Dir, Listen: "127.0.0.1:0", Overrides: Overrides{Images: (&stubImages{}).open}})
-			wantKind(t, err, cluster.KindConflict, "join_unfinished")
-			if _, err := Join(t.Context(), c, j); err != nil {
+			_, err := server.New(server.Config{Dir: c.Dir, Listen: "127.0.0.1:0", Overrides: server.Overrides{Images: (&servertest.StubImages{}).Open}})
+			servertest.WantKind(t, err, cluster.KindConflict, "join_unfinished")
+			if _, err := server.Join(t.Context(), c, j); err != nil {
 				t.Fatal(err)
 			}
 			n, err := identity.LoadNode(l.Node)
@@ -83,15 +85,15 @@ func lastBlock(data []byte) int {
 }
 
 func TestServerDoesNotStartFromAnAgentsDirectory(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h := newHost(t)
-		n := identitytest.Node(t, h.server.Trust().Authority(), cluster.NodeID(identity.NewID()), identity.RoleAgent)
-		l := PathsOf(t.TempDir())
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		n := identitytest.Node(t, h.Server.Trust().Authority(), cluster.NodeID(identity.NewID()), identity.RoleAgent)
+		l := server.PathsOf(t.TempDir())
 		if err := n.Save(l.Node); err != nil {
 			t.Fatal(err)
 		}
-		_, err := New(Config{Dir: l.Dir, Listen: "127.0.0.1:0", Overrides: Overrides{Images: (&stubImages{}).open}})
-		wantKind(t, err, cluster.KindConflict, "role")
+		_, err := server.New(server.Config{Dir: l.Dir, Listen: "127.0.0.1:0", Overrides: server.Overrides{Images: (&servertest.StubImages{}).Open}})
+		servertest.WantKind(t, err, cluster.KindConflict, "role")
 		if _, err := os.Stat(l.SealKey); err == nil {
 			t.Error("a new cluster was begun in it")
 		}
@@ -101,14 +103,14 @@ func TestServerDoesNotStartFromAnAgentsDirectory(t *testing.T) {
 // The cluster's keys are for servers: an agent of the cluster, one that was removed,
 // and strangers do not get them.
 func TestOnlyServersGetTheClustersKeys(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h := newHost(t)
-		self, err := h.server.Store.State().Node(h.server.Self)
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		self, err := h.Server.Store.State().Node(h.Server.Self)
 		if err != nil {
 			t.Fatal(err)
 		}
 		ask := func(n *identity.Node) (int, error) {
-			d := &mesh.Dialer{Connect: dial, Node: func() *identity.Node { return n }, Addresses: func(cluster.NodeID) []string { return []string{h.server.Addr().String()} }}
+			d := &mesh.Dialer{Connect: servertest.Dial, Node: func() *identity.Node { return n }, Addresses: func(cluster.NodeID) []string { return []string{h.Server.Addr().String()} }}
 			client := &http.Client{Transport: d.Transport(mesh.ALPNPeer, control.PeerDialTime)}
 			defer client.CloseIdleConnections()
 			res, err := client.Get("https://" + string(self.ID) + "/trust")
@@ -117,11 +119,11 @@ func TestOnlyServersGetTheClustersKeys(t *testing.T) {
 			}
 			return res.StatusCode, res.Body.Close()
 		}
-		server, err := enter(t, h.joinString(identity.RoleServer), newKey(t), identity.RoleServer)
+		server, err := servertest.Enter(t, h.JoinString(identity.RoleServer), servertest.NewKey(t), identity.RoleServer)
 		if err != nil {
 			t.Fatal(err)
 		}
-		agent, err := enter(t, h.joinString(identity.RoleAgent), newKey(t), identity.RoleAgent)
+		agent, err := servertest.Enter(t, h.JoinString(identity.RoleAgent), servertest.NewKey(t), identity.RoleAgent)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,10 +1,9 @@
-package server
+package server_test
 
 import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
-	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -13,68 +12,39 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/internal/testutil/heldport"
+	"paas/server"
 	"paas/server/control/controltest"
+	"paas/server/servertest"
 	"paas/store/codec"
 	"paas/store/command"
 )
 
-// joinString makes a join string on h.
-func (h *host) joinString(role identity.Role) identity.JoinString {
-	h.t.Helper()
-	made, err := h.client.CreateJoin(h.t.Context(), api.CreateJoin{Role: role})
-	if err != nil {
-		h.t.Fatal(err)
-	}
-	j, err := identity.ParseJoinString(made.Text)
-	if err != nil {
-		h.t.Fatal(err)
-	}
-	return j
-}
-
-func newKey(t testing.TB) *identity.Key {
-	t.Helper()
-	key, err := identity.NewKey()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return key
-}
-
-// enter asks to be let in as a host in zone b, at a port that refuses the leader's calls.
-func enter(t testing.TB, j identity.JoinString, key *identity.Key, role identity.Role) (*identity.Node, error) {
-	n, _, err := api.JoinCluster(t.Context(), dial, j, key,
-		api.JoinRequest{Role: role, Name: "new", Zone: "b", Address: heldport.Address(t), Apps: true,
-			IPs: []netip.Addr{netip.MustParseAddr("10.9.8.7")}, Labels: map[string]string{"disk": "ssd"}})
-	return n, err
-}
-
 func TestHostJoinsOnceAndGetsALostAnswerAgain(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h := newHost(t)
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
 		for _, role := range []identity.Role{identity.RoleAgent, identity.RoleServer} {
-			j, key := h.joinString(role), newKey(t)
-			n, err := enter(t, j, key, role)
+			j, key := h.JoinString(role), servertest.NewKey(t)
+			n, err := servertest.Enter(t, j, key, role)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if n.Role != role || n.AuthorityFingerprint() != j.Fingerprint {
 				t.Errorf("joined as %s of another authority", n)
 			}
-			rec, err := h.server.Store.State().Node(n.ID)
+			rec, err := h.Server.Store.State().Node(n.ID)
 			if err != nil || rec.Name != "new" || rec.Zone != "b" || rec.Server != (role == identity.RoleServer) ||
 				rec.Labels["disk"] != "ssd" || rec.State != cluster.NodeUnknown {
 				t.Errorf("its record is %+v, %v", rec, err)
 			}
-			again, err := enter(t, j, key, role)
+			again, err := servertest.Enter(t, j, key, role)
 			if err != nil || again.ID != n.ID {
 				t.Errorf("the same host asked again and became %v, %v", again, err)
 			}
-			if _, err := enter(t, j, newKey(t), role); cluster.KindOf(err) != cluster.KindUnauthenticated {
+			if _, err := servertest.Enter(t, j, servertest.NewKey(t), role); cluster.KindOf(err) != cluster.KindUnauthenticated {
 				t.Errorf("another host with the same string: %v", err)
 			}
 		}
-		joins, err := h.client.Joins(t.Context())
+		joins, err := h.Client.Joins(t.Context())
 		if err != nil || len(joins) != 2 || !joins[0].Used() || !joins[1].Used() {
 			t.Errorf("the list says %+v, %v", joins, err)
 		}
@@ -84,23 +54,23 @@ func TestHostJoinsOnceAndGetsALostAnswerAgain(t *testing.T) {
 // TestNobodyJoinsAtALiveNodesAddress: it would be reached by nobody, and its string
 // would be used up. Who is in already, and an address whose node is down, are no such case.
 func TestNobodyJoinsAtALiveNodesAddress(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h := newHost(t)
-		j, key := h.joinString(identity.RoleAgent), newKey(t)
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		j, key := h.JoinString(identity.RoleAgent), servertest.NewKey(t)
 		ask := func(address string) error {
-			_, _, err := api.JoinCluster(t.Context(), dial, j, key,
+			_, _, err := api.JoinCluster(t.Context(), servertest.Dial, j, key,
 				api.JoinRequest{Role: identity.RoleAgent, Name: "new", Zone: "b", Address: address})
 			return err
 		}
-		taken, free := h.nodes()[0].Address, heldport.Address(t)
-		wantKind(t, ask(taken), cluster.KindConflict, "address_taken")
+		taken, free := nodesOf(h)[0].Address, heldport.Address(t)
+		servertest.WantKind(t, ask(taken), cluster.KindConflict, "address_taken")
 		if err := ask(free); err != nil {
 			t.Fatalf("the string is used up by a join that was refused: %v", err)
 		}
 		if err := ask(taken); err != nil {
 			t.Errorf("the host that joined with it asks again: %v", err)
 		}
-		j, key = h.joinString(identity.RoleAgent), newKey(t)
+		j, key = h.JoinString(identity.RoleAgent), servertest.NewKey(t)
 		if err := ask(free); err != nil {
 			t.Errorf("the address of a node that nobody hears: %v", err)
 		}
@@ -110,25 +80,25 @@ func TestNobodyJoinsAtALiveNodesAddress(t *testing.T) {
 // 100 tries each with a string that is wrong, expired, replayed, revoked or for the
 // other role: none gets in, and no try leaves anything behind.
 func TestNoBadJoinStringLetsAnybodyIn(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h := newHost(t)
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
 		ctx := t.Context()
-		replayed := h.joinString(identity.RoleAgent)
-		if _, err := enter(t, replayed, newKey(t), identity.RoleAgent); err != nil {
+		replayed := h.JoinString(identity.RoleAgent)
+		if _, err := servertest.Enter(t, replayed, servertest.NewKey(t), identity.RoleAgent); err != nil {
 			t.Fatal(err)
 		}
-		revoked := h.joinString(identity.RoleAgent)
-		if err := h.client.RevokeJoin(ctx, revoked.ID); err != nil {
+		revoked := h.JoinString(identity.RoleAgent)
+		if err := h.Client.RevokeJoin(ctx, revoked.ID); err != nil {
 			t.Fatal(err)
 		}
-		wrong := h.joinString(identity.RoleAgent)
+		wrong := h.JoinString(identity.RoleAgent)
 		_, wrong.Secret, _ = identity.NewJoinSecret()
 		unknown := wrong
 		unknown.ID, unknown.Secret, _ = identity.NewJoinSecret()
-		foreign := h.joinString(identity.RoleAgent)
+		foreign := h.JoinString(identity.RoleAgent)
 		foreign.Fingerprint = "sha256:" + strings.Repeat("0", 64)
 
-		before := len(h.nodes())
+		before := len(nodesOf(h))
 		for name, x := range map[string]struct {
 			join identity.JoinString
 			role identity.Role
@@ -138,16 +108,16 @@ func TestNoBadJoinStringLetsAnybodyIn(t *testing.T) {
 			"revoked":                  {revoked, identity.RoleAgent, cluster.KindUnauthenticated},
 			"wrong secret":             {wrong, identity.RoleAgent, cluster.KindUnauthenticated},
 			"unknown ID":               {unknown, identity.RoleAgent, cluster.KindUnauthenticated},
-			"expired":                  {h.expiredJoin(), identity.RoleAgent, cluster.KindUnauthenticated},
-			"an agent's for a server":  {h.joinString(identity.RoleAgent), identity.RoleServer, cluster.KindForbidden},
-			"a server's for an agent":  {h.joinString(identity.RoleServer), identity.RoleAgent, cluster.KindForbidden},
+			"expired":                  {expiredJoin(h), identity.RoleAgent, cluster.KindUnauthenticated},
+			"an agent's for a server":  {h.JoinString(identity.RoleAgent), identity.RoleServer, cluster.KindForbidden},
+			"a server's for an agent":  {h.JoinString(identity.RoleServer), identity.RoleAgent, cluster.KindForbidden},
 			"another cluster's":        {foreign, identity.RoleAgent, cluster.KindUnauthenticated},
-			"an agent's for no role":   {h.joinString(identity.RoleAgent), identity.RoleNone, cluster.KindInvalid},
-			"a server's for no role":   {h.joinString(identity.RoleServer), identity.RoleNone, cluster.KindInvalid},
+			"an agent's for no role":   {h.JoinString(identity.RoleAgent), identity.RoleNone, cluster.KindInvalid},
+			"a server's for no role":   {h.JoinString(identity.RoleServer), identity.RoleNone, cluster.KindInvalid},
 			"somebody's empty secret":  {identity.JoinString{Addresses: wrong.Addresses, Fingerprint: wrong.Fingerprint, ID: wrong.ID}, identity.RoleAgent, cluster.KindUnauthenticated},
 			"the secret of another ID": {identity.JoinString{Addresses: wrong.Addresses, Fingerprint: wrong.Fingerprint, ID: wrong.ID, Secret: replayed.Secret}, identity.RoleAgent, cluster.KindUnauthenticated},
 		} {
-			ask := h.askerToJoin(x.join, newKey(t), x.role)
+			ask := askerToJoin(h, x.join, servertest.NewKey(t), x.role)
 			for range 100 {
 				joined, err := ask()
 				if err == nil {
@@ -158,57 +128,57 @@ func TestNoBadJoinStringLetsAnybodyIn(t *testing.T) {
 				}
 			}
 		}
-		if after := len(h.nodes()); after != before {
+		if after := len(nodesOf(h)); after != before {
 			t.Errorf("there are %d nodes in place of %d", after, before)
 		}
 	})
 }
 
 // askerToJoin returns a function that sends one join request, without the retries of JoinCluster.
-func (h *host) askerToJoin(j identity.JoinString, key *identity.Key, role identity.Role) func() (*api.Joined, error) {
-	h.t.Helper()
-	c := h.newClient(api.ClientConfig{TLS: j.ClientConfig()})
-	h.t.Cleanup(func() { c.Close() })
+func askerToJoin(h *servertest.Host, j identity.JoinString, key *identity.Key, role identity.Role) func() (*api.Joined, error) {
+	h.T.Helper()
+	c := h.NewClient(api.ClientConfig{TLS: j.ClientConfig()})
+	h.T.Cleanup(func() { c.Close() })
 	csr, err := key.Request()
 	if err != nil {
-		h.t.Fatal(err)
+		h.T.Fatal(err)
 	}
 	return func() (*api.Joined, error) {
-		return c.Join(h.t.Context(), api.JoinRequest{ID: j.ID, Secret: j.Secret, CSR: csr, Role: role, Name: "new", Zone: "b"})
+		return c.Join(h.T.Context(), api.JoinRequest{ID: j.ID, Secret: j.Secret, CSR: csr, Role: role, Name: "new", Zone: "b"})
 	}
 }
 
 // expiredJoin makes a join string whose time is over.
-func (h *host) expiredJoin() identity.JoinString {
-	h.t.Helper()
-	j := h.joinString(identity.RoleAgent)
+func expiredJoin(h *servertest.Host) identity.JoinString {
+	h.T.Helper()
+	j := h.JoinString(identity.RoleAgent)
 	id, secret, hash := identity.NewJoinSecret()
 	past := time.Now().UTC().Add(-2 * time.Hour)
-	h.propose(command.CreateJoin{By: command.By{Actor: "tester", At: past},
+	h.Propose(command.CreateJoin{By: command.By{Actor: "tester", At: past},
 		Join: cluster.Join{ID: id, Hash: hash, ExpiresAt: past.Add(time.Hour)}})
 	j.ID, j.Secret = id, secret
 	return j
 }
 
-func (h *host) nodes() []api.NodeInfo {
-	h.t.Helper()
-	nodes, err := h.client.Nodes(h.t.Context())
+func nodesOf(h *servertest.Host) []api.NodeInfo {
+	h.T.Helper()
+	nodes, err := h.Client.Nodes(h.T.Context())
 	if err != nil {
-		h.t.Fatal(err)
+		h.T.Fatal(err)
 	}
 	return nodes
 }
 
 func TestJoinStringsAreMadeWithinLimits(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h := newHost(t)
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
 		for _, in := range []api.CreateJoin{{}, {Role: identity.RoleNone}, {Role: identity.RoleAgent, TTL: time.Second},
-			{Role: identity.RoleAgent, TTL: MaxJoinLife + time.Second}} {
-			_, err := h.client.CreateJoin(t.Context(), in)
-			wantKind(t, err, cluster.KindInvalid, "")
+			{Role: identity.RoleAgent, TTL: server.MaxJoinLife + time.Second}} {
+			_, err := h.Client.CreateJoin(t.Context(), in)
+			servertest.WantKind(t, err, cluster.KindInvalid, "")
 		}
-		made, err := h.client.CreateJoin(t.Context(), api.CreateJoin{Role: identity.RoleServer})
-		if err != nil || !made.Server || made.CreatedBy != "tester" || made.ExpiresAt.Sub(made.CreatedAt) != DefaultJoinLife {
+		made, err := h.Client.CreateJoin(t.Context(), api.CreateJoin{Role: identity.RoleServer})
+		if err != nil || !made.Server || made.CreatedBy != "tester" || made.ExpiresAt.Sub(made.CreatedAt) != server.DefaultJoinLife {
 			t.Fatalf("made %+v, %v", made, err)
 		}
 		// Nothing that is kept or told holds the secret.
@@ -216,28 +186,28 @@ func TestJoinStringsAreMadeWithinLimits(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		export, err := codec.Export(h.server.Store.State())
+		export, err := codec.Export(h.Server.Store.State())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if strings.Contains(string(export)+h.log.String(), j.Secret.Reveal()) {
+		if strings.Contains(string(export)+h.Log.String(), j.Secret.Reveal()) {
 			t.Error("the secret is in the export or in the log")
 		}
 	})
 }
 
 func TestFirstHostsStringsAreShownWhileItIsAlone(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h := newHost(t)
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
 		ctx := t.Context()
-		if _, _, err := h.server.FirstJoins(ctx); err != nil {
+		if _, _, err := h.Server.FirstJoins(ctx); err != nil {
 			t.Fatal(err)
 		}
-		forServer, forAgent, err := h.server.FirstJoins(ctx)
+		forServer, forAgent, err := h.Server.FirstJoins(ctx)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if joins, err := h.client.Joins(ctx); err != nil || len(joins) != 2 {
+		if joins, err := h.Client.Joins(ctx); err != nil || len(joins) != 2 {
 			t.Errorf("strings that nobody used pile up: %+v, %v", joins, err)
 		}
 		for role, made := range map[identity.Role]*api.NewJoin{identity.RoleServer: forServer, identity.RoleAgent: forAgent} {
@@ -245,11 +215,11 @@ func TestFirstHostsStringsAreShownWhileItIsAlone(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := enter(t, j, newKey(t), role); err != nil {
+			if _, err := servertest.Enter(t, j, servertest.NewKey(t), role); err != nil {
 				t.Errorf("the string for a role %s: %v", role, err)
 			}
 		}
-		if forServer, forAgent, err = h.server.FirstJoins(ctx); forServer != nil || forAgent != nil || err != nil {
+		if forServer, forAgent, err = h.Server.FirstJoins(ctx); forServer != nil || forAgent != nil || err != nil {
 			t.Errorf("strings are shown in a cluster of several hosts: %v %v %v", forServer, forAgent, err)
 		}
 	})
@@ -259,22 +229,22 @@ func TestFirstHostsStringsAreShownWhileItIsAlone(t *testing.T) {
 // keeps no host out. When none is left, the text says what to look at.
 func TestHostAsksTheNextServer(t *testing.T) {
 	t.Parallel()
-	h, stranger := newHost(t), newHost(t)
+	h, stranger := servertest.NewHost(t), servertest.NewHost(t)
 	closed := heldport.Address(t)
 	plain := listenPlain(t)
-	j := h.joinString(identity.RoleAgent)
+	j := h.JoinString(identity.RoleAgent)
 	good := j.Addresses[0]
-	j.Addresses = []string{closed, plain, stranger.server.Addr().String(), good}
-	if _, err := enter(t, j, newKey(t), identity.RoleAgent); err != nil {
+	j.Addresses = []string{closed, plain, stranger.Server.Addr().String(), good}
+	if _, err := servertest.Enter(t, j, servertest.NewKey(t), identity.RoleAgent); err != nil {
 		t.Errorf("the last address was the right one: %v", err)
 	}
 	for address, want := range map[string]struct{ code, hint string }{
 		closed:                          {"unreachable", "firewall"},
 		plain:                           {"tls", "has the wrong address"},
-		stranger.server.Addr().String(): {identity.CodeStranger, "of the intended cluster"},
+		stranger.Server.Addr().String(): {identity.CodeStranger, "of the intended cluster"},
 	} {
 		j.Addresses = []string{address}
-		_, err := enter(t, j, newKey(t), identity.RoleAgent)
+		_, err := servertest.Enter(t, j, servertest.NewKey(t), identity.RoleAgent)
 		var e *cluster.Error
 		if !errors.As(err, &e) || e.Code != want.code || !strings.Contains(e.Hint, want.hint) || !strings.Contains(e.Error(), address) {
 			t.Errorf("%s: got %v, hint %q; want code %s, and the address named", address, err, e.Hint, want.code)
@@ -292,10 +262,10 @@ func listenPlain(t testing.TB) string {
 
 // TestAHostForItselfMakesNoJoinString: nobody could ever use one of "paas up".
 func TestAHostForItselfMakesNoJoinString(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		alone := JoinsOfALoneServer(controltest.New(t))
+	servertest.InBubble(t, func(t *testing.T) {
+		alone := server.JoinsOfALoneServer(controltest.New(t))
 		_, err := alone.CreateJoin(t.Context(), api.CreateJoin{Role: identity.RoleAgent})
-		wantKind(t, err, cluster.KindConflict, "alone")
+		servertest.WantKind(t, err, cluster.KindConflict, "alone")
 		forServer, forAgent, err := alone.First(t.Context())
 		if err != nil || forServer != nil || forAgent != nil {
 			t.Errorf("its console shows %v, %v, %v", forServer, forAgent, err)

@@ -1,4 +1,4 @@
-package server
+package server_test
 
 import (
 	"context"
@@ -13,18 +13,19 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/servertest"
 )
 
-// others are peers of h that nobody else knows: a book of their own says where.
-func (h *host) others(members ...cluster.Member) *control.Peering {
-	h.t.Helper()
+// otherPeers are peers of h that nobody else knows: a book of their own says where.
+func otherPeers(h *servertest.Host, members ...cluster.Member) *control.Peering {
+	h.T.Helper()
 	log := slog.New(slog.DiscardHandler)
-	b, err := control.OpenAddressBook(filepath.Join(h.t.TempDir(), "roster"), h.server.Self, log)
+	b, err := control.OpenAddressBook(filepath.Join(h.T.TempDir(), "roster"), h.Server.Self, log)
 	if err != nil {
-		h.t.Fatal(err)
+		h.T.Fatal(err)
 	}
 	b.Update(&cluster.Roster{Members: members})
-	return control.NewPeering(b, &mesh.Dialer{Connect: dial, Node: h.server.Node, Addresses: b.Addresses}, nil, log)
+	return control.NewPeering(b, &mesh.Dialer{Connect: servertest.Dial, Node: h.Server.Node, Addresses: b.Addresses}, nil, log)
 }
 
 // silentServers are n servers that take connections and say nothing, until whoever
@@ -33,7 +34,7 @@ func silentServers(t *testing.T, n int) (members []cluster.Member, all chan stru
 	t.Helper()
 	all, left = make(chan struct{}, n), &atomic.Int64{}
 	for i := range n {
-		l, err := listenInMemory(fmt.Sprintf("192.0.2.%d:7443", i+1))
+		l, err := servertest.ListenInMemory(fmt.Sprintf("192.0.2.%d:7443", i+1))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -56,14 +57,14 @@ func silentServers(t *testing.T, n int) (members []cluster.Member, all chan stru
 // TestSilentServersAreAskedTogether: one that does not answer does not keep the others
 // from their place in the group.
 func TestSilentServersAreAskedTogether(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h := newHost(t)
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
 		list, called, left := silentServers(t, 3)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		done := make(chan int, 1)
 		go func() {
-			done <- len(h.server.Positions(ctx, h.others(list...), list))
+			done <- len(h.Server.Positions(ctx, otherPeers(h, list...), list))
 		}()
 		for range list {
 			select {
@@ -79,6 +80,6 @@ func TestSilentServersAreAskedTogether(t *testing.T) {
 		if n := <-done; n != 0 {
 			t.Errorf("%d silent servers answered", n)
 		}
-		h.await("nobody calls any more", func() bool { return left.Load() == int64(len(list)) })
+		h.Await("nobody calls any more", func() bool { return left.Load() == int64(len(list)) })
 	})
 }

@@ -3,12 +3,14 @@ package server
 import (
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"maps"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +19,7 @@ import (
 	"paas/server/auth"
 	"paas/server/control"
 	"paas/server/data/archive"
+	"paas/server/data/archive/chunk"
 	"paas/server/data/backups"
 	"paas/server/deploy"
 	"paas/server/network/certs"
@@ -208,4 +211,19 @@ func TestReleasedBackupOpens(t *testing.T) {
 			checkReleasedFormat4(t, host, st)
 		}
 	})
+}
+
+// checkMixedArchive adds a backup of chunks to the archive of a released version, reads both, and removes the new one again.
+func checkMixedArchive(t *testing.T, s *archive.Replicator, released string) {
+	t.Helper()
+	before := slices.Clone(s.Pieces())
+	_, err := s.AddChunks(t.Context(), func(w *chunk.Writer) (archive.Piece, error) {
+		_, err := io.WriteString(w, "new")
+		return archive.Piece{Kind: archive.Full, Until: before.End().UnixMilli() + 1}, err
+	})
+	var got strings.Builder
+	if err := errors.Join(err, s.Sweep(t.Context(), 0), s.Verify(t.Context(), s.Pieces()), s.Read(t.Context(), s.Pieces(), &got),
+		s.Remove(t.Context(), s.Pieces()[len(before):])); err != nil || got.String() != released+"new" {
+		t.Errorf("old and new backups together hold %d bytes, want %d: %v", got.Len(), len(released)+3, err)
+	}
 }

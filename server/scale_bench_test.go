@@ -1,4 +1,4 @@
-package server
+package server_test
 
 import (
 	"math/rand/v2"
@@ -14,23 +14,25 @@ import (
 	"paas/cluster/metric"
 	"paas/internal/testutil/scale"
 	"paas/internal/wait"
+	"paas/server"
 	"paas/server/control"
+	"paas/server/servertest"
 	"paas/store"
 	"paas/store/command"
 )
 
 // stoppedWith returns a stopped server whose state has the records of large, too.
-func stoppedWith(b *testing.B, large *cluster.State) *host {
-	h := newHost(b)
-	h.stop()
-	own, all := h.server.Store.State().Snapshot(), large.Snapshot()
+func stoppedWith(b *testing.B, large *cluster.State) *servertest.Host {
+	h := servertest.NewHost(b)
+	h.Stop()
+	own, all := h.Server.Store.State().Snapshot(), large.Snapshot()
 	all.Index, all.Settings, all.Tokens = own.Index+all.Index, own.Settings, own.Tokens
 	all.Nodes = append(all.Nodes, own.Nodes...)
-	dir := PathsOf(h.dir).Raft
+	dir := server.PathsOf(h.Dir).Raft
 	if err := os.RemoveAll(dir); err != nil {
 		b.Fatal(err)
 	}
-	if err := store.Create(dir, h.server.Self, all.State()); err != nil {
+	if err := store.Create(dir, h.Server.Self, all.State()); err != nil {
 		b.Fatal(err)
 	}
 	return h
@@ -43,16 +45,16 @@ func BenchmarkScaleUnrelatedChange(b *testing.B) {
 	const period, changes, rounds = 250 * time.Millisecond, 4, 120 // no loop is rate-limited at 16 changes a second
 	scale.Run(b, func(b *testing.B, size scale.Size) {
 		h := stoppedWith(b, scale.InUse(size))
-		h.start()
+		h.Start()
 		spend := func(change bool) float64 {
 			for i := range int(size) {
-				h.server.Components().Fleet.NodeAlive(scale.NodeID(i), mesh.Heartbeat{})
+				h.Server.Components().Fleet.NodeAlive(scale.NodeID(i), mesh.Heartbeat{})
 			}
 			start, cpu := time.Now(), scale.CPUTime()
 			for i := range changes {
 				if change {
 					event := command.Audit{By: control.Platform(), Action: "scale.test", Text: "unrelated"}
-					h.propose(event)
+					h.Propose(event)
 				}
 				_ = wait.Sleep(b.Context(), time.Until(start.Add(period*time.Duration(i+1)/changes)))
 			}
@@ -86,9 +88,9 @@ func BenchmarkScaleUnrelatedChange(b *testing.B) {
 }
 
 // nodesEverDown counts the nodes of package scale whose state has changed.
-func nodesEverDown(h *host, size scale.Size) (count int) {
+func nodesEverDown(h *servertest.Host, size scale.Size) (count int) {
 	for i := range int(size) {
-		if n, err := h.server.Store.State().Node(scale.NodeID(i)); err != nil || !n.StateAt.Equal(scale.Created()) {
+		if n, err := h.Server.Store.State().Node(scale.NodeID(i)); err != nil || !n.StateAt.Equal(scale.Created()) {
 			count++
 		}
 	}

@@ -1,4 +1,4 @@
-package server
+package server_test
 
 import (
 	"context"
@@ -21,6 +21,7 @@ import (
 	"paas/identity"
 	"paas/internal/testutil/scale"
 	"paas/internal/wait"
+	"paas/server/servertest"
 )
 
 // BenchmarkScaleNewLeader fails if a leader declares a living node down while many reconnect: after its election,
@@ -31,7 +32,7 @@ func BenchmarkScaleNewLeader(b *testing.B) {
 	scale.Run(b, func(b *testing.B, size scale.Size) {
 		h := stoppedWith(b, scale.Settled(size))
 		cause := startBenchAgents(b, h, size)
-		h.start()
+		h.Start()
 		for _, event := range []string{eventElection, eventLostRelay, eventStall} {
 			took := cause(event).Took
 			_ = wait.Sleep(b.Context(), mesh.MaxRedialDelay+3*mesh.NodeLease)
@@ -49,7 +50,7 @@ func BenchmarkScaleReconnect(b *testing.B) {
 	scale.Run(b, func(b *testing.B, size scale.Size) {
 		h := stoppedWith(b, scale.Settled(size))
 		cause := startBenchAgents(b, h, size)
-		h.start()
+		h.Start()
 		before := scale.CPUTime()
 		cost := cause(eventElection)
 		b.ReportMetric((scale.CPUTime() - before).Seconds(), "leader-cpu-s")
@@ -79,7 +80,7 @@ const (
 )
 
 // startBenchAgents starts the agents' process. cause triggers an event, and waits for the reconnects.
-func startBenchAgents(b *testing.B, h *host, size scale.Size) (cause func(event string) reconnectCost) {
+func startBenchAgents(b *testing.B, h *servertest.Host, size scale.Size) (cause func(event string) reconnectCost) {
 	check := func(err error) {
 		b.Helper()
 		if err != nil {
@@ -88,12 +89,12 @@ func startBenchAgents(b *testing.B, h *host, size scale.Size) (cause func(event 
 	}
 	dir := b.TempDir()
 	for i := range int(size) {
-		n, err := h.server.Trust().Authority().NewNode(scale.NodeID(i), identity.RoleAgent, nil, time.Now())
+		n, err := h.Server.Trust().Authority().NewNode(scale.NodeID(i), identity.RoleAgent, nil, time.Now())
 		check(err)
 		check(n.Save(filepath.Join(dir, string(n.ID))))
 	}
 	roster := scale.Change(scale.Unplaced(size), func(d *cluster.Draft) {
-		for n := range h.server.Store.State().Nodes() {
+		for n := range h.Server.Store.State().Nodes() {
 			d.PutNode(*n)
 		}
 	}).Roster()
@@ -111,7 +112,7 @@ func startBenchAgents(b *testing.B, h *host, size scale.Size) (cause func(event 
 		check(responses.Decode(&cost))
 		return cost
 	}
-	call(&benchAgents{Address: h.listen, Roster: roster, Nodes: int(size), Leader: os.Getpid()})
+	call(&benchAgents{Address: h.Listen, Roster: roster, Nodes: int(size), Leader: os.Getpid()})
 	return func(event string) reconnectCost { return call(event) }
 }
 
@@ -216,7 +217,7 @@ func (a *benchAgents) session(ctx context.Context, node int) time.Duration {
 	dialing, cancel := context.WithTimeout(ctx, mesh.DialTimeout(len(a.Roster.Members)))
 	defer cancel()
 	a.dials.Add(1)
-	conn, err := dialTLS(dialing, a.Address, a.identities[node].ClientConfig(mesh.ALPNSession))
+	conn, err := servertest.DialTLS(dialing, a.Address, a.identities[node].ClientConfig(mesh.ALPNSession))
 	if err != nil {
 		return 0
 	}

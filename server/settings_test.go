@@ -1,52 +1,40 @@
-package server
+package server_test
 
 import (
 	"slices"
 	"strings"
 	"testing"
 
-	"paas/api"
 	"paas/api/mesh"
-	"paas/cluster"
+	"paas/server/servertest"
 )
 
-// set changes settings, given as NAME=VALUE.
-func (h *host) set(pairs ...string) error {
-	in := api.ChangeSettings{Set: map[string]cluster.Redacted{}}
-	for _, pair := range pairs {
-		name, value, _ := strings.Cut(pair, "=")
-		in.Set[name] = cluster.Redacted(value)
-	}
-	_, err := h.client.ChangeSettings(h.t.Context(), in)
-	return err
-}
-
 func TestFlagsOfOneServerApplyWhicheverLeads(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		g := newGroup(t, 3)
-		_, others := g.leader()
+	servertest.InBubble(t, func(t *testing.T) {
+		g := servertest.NewGroup(t, 3)
+		_, others := g.Leader()
 		flagged := g[others[0]]
 		want := mesh.ACMESettings{Directory: "https://acme.example.test/dir", Email: "ops@example.com", KeyID: "id", MACKey: "c2VjcmV0"}
-		flagged.acme = want
-		flagged.stop()
-		flagged.start()
+		flagged.ACME = want
+		flagged.Stop()
+		flagged.Start()
 		everywhere := func() bool {
-			return !slices.ContainsFunc(g, func(h *host) bool { return h.server.Welcome().ACME != want })
+			return !slices.ContainsFunc(g, func(h *servertest.Host) bool { return h.Server.Welcome().ACME != want })
 		}
-		g.await("all servers have the flags of a follower", everywhere)
+		g.Await("all servers have the flags of a follower", everywhere)
 
-		if err := g[0].set("acme-email=new@example.com"); err != nil {
+		if err := g[0].Set("acme-email=new@example.com"); err != nil {
 			t.Fatal(err)
 		}
 		want.Email = "new@example.com"
 		for _, h := range g {
-			h.stop()
-			h.start()
-			g.leader()
-			g.await("the user's choice outlasts restarts", everywhere)
+			h.Stop()
+			h.Start()
+			g.Leader()
+			g.Await("the user's choice outlasts restarts", everywhere)
 		}
 		var export strings.Builder
-		if err := g[0].client.Export(t.Context(), &export); err != nil || strings.Contains(export.String(), "c2VjcmV0") {
+		if err := g[0].Client.Export(t.Context(), &export); err != nil || strings.Contains(export.String(), "c2VjcmV0") {
 			t.Errorf("the state has the EAB key in plain text, or: %v", err)
 		}
 	})

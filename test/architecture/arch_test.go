@@ -110,6 +110,7 @@ var variables = map[string]string{
 	"cli.version":                "set by the linker (Makefile)",
 	"router/wire.classes":        "a table of all bytes, computed once and never written",
 	"telemetry/quiet.set":        "it has to be computed while packages are loaded: that is what the package is for",
+	"server/servertest.memory":   "the network of the running bubble; only one bubble runs at a time",
 	"server/auth.dummyToken":     "compared with when a token is unknown, never handed out",
 }
 
@@ -196,7 +197,9 @@ func code(t *testing.T) []*source {
 }
 
 // tool reports whether s only builds or tests the product.
-func (s *source) tool() bool { return s.top == "scripts" || s.top == "test" || s.top == "testutil" }
+func (s *source) tool() bool {
+	return s.top == "scripts" || s.top == "test" || s.top == "testutil" || s.dir == "server/servertest"
+}
 
 func (s *source) at(n ast.Node) string {
 	return fmt.Sprintf("%s:%d", s.path, s.fset.Position(n.Pos()).Line)
@@ -546,6 +549,7 @@ var programs = map[string]string{
 	"test/peers/proxies.go":                      "other proxies, to be measured",
 	"internal/testutil/fixture/programs.go":      "the programs that tests name",
 	"internal/testutil/gitea/server.go":          "Gitea, for tests",
+	"server/servertest/git.go":                   "git, as the client of tests",
 	"server/git/forge/forgetest/repo.go":         "git, on the repositories of tests",
 }
 

@@ -1,0 +1,2 @@
+// Package integration tests users, tokens and sign-in on whole servers; see package servertest.
+package integration

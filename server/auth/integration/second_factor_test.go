@@ -1,0 +1,7 @@
+package integration
+
+import (
+	"paas/cluster"
+)
+
+const goodPassword cluster.Redacted = "correct horse battery"

@@ -1,0 +1,287 @@
+//go:build slow
+
+package integration
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"paas/api"
+	"paas/api/mesh"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/servertest"
+	"paas/store/command"
+)
+
+// startVolumeCopy begins to copy the volume data of blog into the volume copy on another node.
+func startVolumeCopy(t *testing.T, action string) *servertest.PendingCopy {
+	t.Helper()
+	h, source, other := servertest.WithTwoNodes(t, "web: ok\n")
+	h.Agent.Disk.Write(source.ID, "all files")
+	if action == api.CopyRestore {
+		if _, err := h.Client.BackUp(t.Context(), "blog", "data", api.BackUp{Action: api.BackUpNow}, nil); err != nil {
+			t.Fatal(err)
+		}
+		h.Agent.Disk.Write(source.ID, "later files")
+	}
+	p := servertest.StartCopy(h, other, "blog", func(ctx context.Context, c *api.Client) error {
+		_, err := c.CopyVolume(ctx, "blog", "data", api.CopyVolume{Action: action, Name: "copy", Node: string(other.Agent.Node.ID)}, nil)
+		return err
+	})
+	h.AwaitVolume("copy", "is in its last phase", func(v *api.VolumeInfo) bool { return v.Copy.Phase == cluster.CopyWriting })
+	p.Source = source
+	return p
+}
+
+// startServiceRestore begins to restore the service db as db2 on another node.
+func startServiceRestore(t *testing.T) *servertest.PendingCopy {
+	t.Helper()
+	h, _, other := servertest.WithTwoNodes(t, "web: ok\n")
+	for _, disk := range []*servertest.StubDisk{h.Agent.Disk, other.Agent.Disk} {
+		disk.With(func() { disk.Dump = "all files" })
+	}
+	if _, err := h.Client.CreateService(t.Context(), api.CreateService{Kind: "valkey", Name: "db", Node: h.Name}, nil); err != nil {
+		t.Fatal(err)
+	}
+	return servertest.StartCopy(h, other, "db2", func(ctx context.Context, c *api.Client) error {
+		_, err := c.CreateService(ctx, api.CreateService{From: "db", Name: "db2", Node: string(other.Agent.Node.ID)}, nil)
+		return err
+	})
+}
+
+// changeLeader ends the leader's term with the request in it, and begins another.
+func changeLeader(p *servertest.PendingCopy) {
+	p.Host.T.Helper()
+	p.Host.Restart()
+	p.Other.StopAgent()
+	p.Other.Server = p.Host.Server
+	p.Other.StartAgent()
+	p.Host.T.Cleanup(p.Other.StopAgent)
+	p.Host.Await("the request ends", func() bool { return len(p.Result) > 0 })
+	// A server that stops may close the connection before its response. The CLI explains that case.
+	if e, _ := errors.AsType[*cluster.Error](<-p.Result); e == nil || e.Code != "broken" && !strings.Contains(e.Message, "continues") {
+		p.Host.T.Errorf("the request ended with %v", e)
+	}
+}
+
+func wantError(p *servertest.PendingCopy, text string) {
+	p.Host.T.Helper()
+	p.Host.Await("the request ends", func() bool { return len(p.Result) > 0 })
+	if err := <-p.Result; err == nil || !strings.Contains(err.Error(), text) {
+		p.Host.T.Errorf("the request ended with %v, want %q", err, text)
+	}
+}
+
+// awaitEnd waits for the event that ends the copy, and until the node has removed the partial data.
+func awaitEnd(p *servertest.PendingCopy, event string) {
+	p.Host.T.Helper()
+	p.Host.Await("the copy ends with: "+event, func() bool {
+		events, _ := p.Host.Client.Events(p.Host.T.Context(), "", 200)
+		return p.Host.Server.Store.State().CopyTarget(p.Target.Copy.ID) == nil &&
+			slices.ContainsFunc(events, func(e cluster.Event) bool { return strings.Contains(e.Text, event) })
+	})
+	if v := p.Host.Server.Store.State().VolumeByID(p.Target.App, p.Target.ID); v != nil && (!v.Destroyed || v.Written) {
+		p.Host.T.Errorf("the partial copy is %+v", v)
+	}
+}
+
+func wantFiles(p *servertest.PendingCopy, app cluster.AppName, name cluster.VolumeName) {
+	p.Host.T.Helper()
+	v, err := p.Host.Client.Volume(p.Host.T.Context(), app, name)
+	if err != nil || !v.Written || v.Incomplete || p.Other.Agent.Disk.Read(v.ID) != "all files" || v.CreatedBy != p.Target.CreatedBy {
+		p.Host.T.Fatalf("the result is %+v, %v", v, err)
+	}
+}
+
+func TestANewLeaderFinishesACopy(t *testing.T) {
+	for _, action := range []string{api.CopyMove, api.CopyClone, api.CopyRestore} {
+		servertest.RunInBubble(t, action, func(t *testing.T) {
+			p := startVolumeCopy(t, action)
+			changeLeader(p)
+			filled, source, event := cluster.VolumeName("copy"), cluster.VolumeName("data"), "into copy finished"
+			if action == api.CopyMove {
+				filled, source, event = source, filled, "volume data moved"
+			}
+			awaitEnd(p, event)
+			wantFiles(p, "blog", filled)
+			p.Host.AwaitVolume(source, "keeps the source", func(v *api.VolumeInfo) bool { return v.ID == p.Source.ID })
+			p.Host.AwaitVolume("data", "is used", servertest.InUse)
+		})
+	}
+}
+
+func TestANewLeaderFinishesARestoreInPlace(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h, source, other := servertest.WithTwoNodes(t, "web: ok\n")
+		h.Agent.Disk.Write(source.ID, "all files")
+		if _, err := h.Client.BackUp(t.Context(), "blog", "data", api.BackUp{Action: api.BackUpNow}, nil); err != nil {
+			t.Fatal(err)
+		}
+		h.Agent.Disk.Write(source.ID, "damaged files")
+		p := servertest.StartCopy(h, other, "blog", func(ctx context.Context, c *api.Client) error {
+			return servertest.ErrorOf(c.CopyVolume(ctx, "blog", "data", api.CopyVolume{Action: api.CopyRestore, InPlace: true, Node: string(other.Agent.Node.ID)}, nil))
+		})
+		changeLeader(p)
+		awaitEnd(p, "volume data restored")
+		wantFiles(p, "blog", "data")
+		h.AwaitVolume("data-old", "has the old data", func(v *api.VolumeInfo) bool { return v.ID == source.ID })
+		h.AwaitVolume("data", "is used", servertest.InUse)
+		h.Await("the restored data has a backup, although it has no schedule", func() bool {
+			all, _ := h.Client.Archives(t.Context(), "blog")
+			return slices.ContainsFunc(all, func(x api.ArchiveInfo) bool { return x.Volume == "data" && x.EndedAt.IsZero() && len(x.Spans) > 0 })
+		})
+	})
+}
+
+func TestANewCopyIsNotMissingFromAnOlderReport(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h, source, other := servertest.WithTwoNodes(t, "web: ok\n")
+		h.Agent.Disk.Write(source.ID, "all files")
+		node := other.Agent.Node.ID
+		clone := api.CopyVolume{Action: api.CopyClone, Name: "copy", Node: string(node)}
+		if _, err := h.Client.CopyVolume(t.Context(), "blog", "data", clone, nil); err != nil {
+			t.Fatal(err)
+		}
+		st := h.Server.Store.State()
+		h.Server.Components().Fleet.NodeAlive(node, mesh.Heartbeat{Volumes: &mesh.VolumeReport{}})
+		if v, err := st.Volume("blog", "copy"); err != nil || h.Server.Components().Fleet.Volumes().Missing(st, v) {
+			t.Errorf("the copy counts as missing; %v", err)
+		}
+	})
+}
+
+func TestANewLeaderFinishesTheRestoreOfAService(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		p := startServiceRestore(t)
+		if err := p.Host.Client.DestroyApp(t.Context(), "db", "db"); err != nil {
+			t.Fatal(err)
+		}
+		p.Host.CreateApp("db") // the backups now belong to an earlier app, and need a role in the cluster
+		changeLeader(p)
+		awaitEnd(p, "the restore of database db2 finished")
+		wantFiles(p, "db2", p.Target.Name)
+		if app, err := p.Host.Client.App(t.Context(), "db2"); err != nil || app.Healthy != 1 ||
+			!strings.HasPrefix(app.Release.Description, "Restore db as of") {
+			t.Errorf("the service is %+v, %v", app, err)
+		}
+	})
+}
+
+func TestANewLeaderStartsARestoredServiceWhoseDataIsComplete(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		p := startServiceRestore(t)
+		p.Other.Agent.Disk.Write(p.Target.ID, "all files")
+		p.Host.Propose(command.FinishCopy{By: control.Platform(), ID: p.Target.Copy.ID, Volume: p.Target.ID})
+		changeLeader(p)
+		p.Host.Await("the restore ends", func() bool { return p.Host.Server.Store.State().CopyTarget(p.Target.Copy.ID) == nil })
+		wantFiles(p, "db2", p.Target.Name)
+		if a := p.Host.Server.Store.State().Member("db2", "valkey"); a == nil || !a.Holds(p.Target.ID) {
+			t.Errorf("the database is %+v, want one on volume %s", a, p.Target.ID)
+		}
+	})
+}
+
+func TestACopyWithOlderServersIsCompleteOrGone(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h, source, other := servertest.WithTwoNodes(t, "web: ok\n")
+		h.Agent.Disk.Write(source.ID, "all files")
+		a := h.Server.Components().Volumes
+		clone := command.BeginCopy{App: "blog", Name: "copy", Node: other.Agent.Node.ID,
+			Copy: cluster.VolumeCopy{Kind: cluster.CopyClone, From: "data", Source: source.ID}}
+		for _, full := range []bool{true, false} {
+			other.Agent.Disk.With(func() { other.Agent.Disk.Full = full })
+			_, err := a.CopyInRequest(t.Context(), control.NewReport(nil), clone, nil)
+			v, gone := h.Server.Store.State().Volume("blog", "copy")
+			if (err != nil) != full || (gone != nil) != full || !full && (!v.Written || other.Agent.Disk.Read(v.ID) != "all files") {
+				t.Errorf("disk full %t: %v, volume %+v", full, err, v)
+			}
+		}
+	})
+}
+
+func TestAnInterruptedClientRollsBackTheRestoreOfAService(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		p := startServiceRestore(t)
+		p.Interrupt()
+		awaitEnd(p, "was rolled back: the command was interrupted")
+		p.Host.Await("the service is gone", func() bool { _, err := p.Host.Server.Store.State().App("db2"); return err != nil })
+	})
+}
+
+func TestAMoveThatCannotFinishIsRolledBack(t *testing.T) {
+	for why, fault := range map[string]func(*servertest.PendingCopy){
+		"the command was interrupted": func(p *servertest.PendingCopy) { p.Interrupt() },
+		"the destination volume was destroyed": func(p *servertest.PendingCopy) {
+			if err := p.Host.Client.DestroyVolume(p.Host.T.Context(), "blog", "copy", "copy"); err != nil {
+				p.Host.T.Fatal(err)
+			}
+			wantError(p, "another command cancelled it")
+		},
+		"web was started": func(p *servertest.PendingCopy) {
+			p.Host.Propose(command.Stop{By: control.Platform(), App: "blog", Start: true})
+			wantError(p, "web was started")
+		},
+		"is not connected, after waiting": func(p *servertest.PendingCopy) {
+			p.Other.StopAgent()
+			<-time.After(2 * time.Minute)
+			wantError(p, "was rolled back")
+		},
+		"the disk is full": func(p *servertest.PendingCopy) {
+			p.Other.Agent.Disk.With(func() { p.Other.Agent.Disk.Full = true })
+			p.Other.StopAgent()
+			p.Other.StartAgent()
+			p.Host.T.Cleanup(p.Other.StopAgent)
+			wantError(p, "the disk is full")
+		},
+	} {
+		servertest.RunInBubble(t, why, func(t *testing.T) {
+			p := startVolumeCopy(t, api.CopyMove)
+			fault(p)
+			awaitEnd(p, why)
+			p.Host.AwaitVolume("data", "is used again", func(v *api.VolumeInfo) bool { return servertest.InUse(v) && v.ID == p.Source.ID })
+		})
+	}
+}
+
+func TestARestoreAfterALossNamesTheLastBackupBeforeIt(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h, lost, other := servertest.WithTwoNodes(t, "web: ok\n")
+		ctx := t.Context()
+		backUp := func(action string) {
+			t.Helper()
+			<-time.After(time.Second)
+			if _, err := h.Client.BackUp(ctx, "blog", "data", api.BackUp{Action: action}, nil); err != nil {
+				t.Fatal(err)
+			}
+			<-time.After(time.Second)
+		}
+		h.Agent.Disk.Write(lost.ID, "all files")
+		backUp(api.BackUpOn)
+		backUp(api.BackUpNow)
+		h.Propose(command.AcceptVolumeLoss{By: control.Platform(), App: "blog", ID: lost.ID,
+			Archive: "0123456789abcdef"})
+		h.AwaitVolume("data", "starts empty", servertest.InUse)
+		backUp(api.BackUpNow)
+		wish, advice := api.CopyVolume{Action: api.CopyRestore, Name: "empty", Node: string(other.Agent.Node.ID)}, ""
+		_, err := h.Client.CopyVolume(ctx, "blog", "data", wish, func(p api.Progress) {
+			if p.Kind == api.ProgressWarning {
+				_, advice, _ = strings.Cut(p.Text, "--to ")
+			}
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		wish.Name = "before"
+		if wish.To, err = time.Parse(time.RFC3339Nano, advice); err == nil {
+			_, err = h.Client.CopyVolume(ctx, "blog", "data", wish, nil)
+		}
+		if v, _ := h.Client.Volume(ctx, "blog", "before"); err != nil || other.Agent.Disk.Read(v.ID) != "all files" {
+			t.Errorf("a restore with --to %q: %+v, %v", advice, v, err)
+		}
+	})
+}

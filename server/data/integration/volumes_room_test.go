@@ -1,0 +1,54 @@
+package integration
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"paas/api"
+	"paas/server/servertest"
+)
+
+func TestAMoveNeedsDiskSpaceForAllItsVolumes(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		p := withTwoVolumes(t)
+		p.write(strings.Repeat("x", 1000))
+		p.proceed()
+		p.Host.LeaveFree(1500)
+		in := api.CopyVolume{Action: api.CopyMove, Name: "old", Node: string(p.Other.Agent.Node.ID)}
+		_, err := p.Host.Client.CopyVolume(t.Context(), "blog", "data", in, nil)
+		if !strings.Contains(fmt.Sprint(err), "of disk space for volumes data and more") {
+			t.Fatal(err)
+		}
+		p.Host.LeaveFree(2100)
+		p.Host.Must(servertest.ErrorOf(p.Host.Client.CopyVolume(t.Context(), "blog", "data", in, nil)))
+	})
+}
+
+func TestAMoveNeedsMemoryForAllItsReplicas(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h, _, other := servertest.WithTwoNodes(t, "web: ok\n")
+		resize := func(memoryBytes int64) {
+			other.StopAgent()
+			other.Agent.MemoryBytes = memoryBytes
+			other.StartAgent()
+			t.Cleanup(other.StopAgent)
+			servertest.PassTime(5 * time.Second)
+		}
+		resize(32 << 20)
+		h.Apply(`services:
+  web: {image: 'web:1', ports: ['3000'], volumes: ['data:/data', 'own:/own'], mem_limit: 64m}
+  worker: {image: 'worker:1', volumes: ['data:/data'], mem_limit: 64m}
+volumes: {data: , own: }
+`)
+		resize(100 << 20)
+		in := api.CopyVolume{Action: api.CopyMove, Name: "old", Node: string(other.Agent.Node.ID)}
+		_, err := h.Client.CopyVolume(t.Context(), "shop-web", "own", in, nil)
+		if !strings.Contains(fmt.Sprint(err), "2 replicas do not fit together") {
+			t.Fatal(err)
+		}
+		resize(130 << 20)
+		h.Must(servertest.ErrorOf(h.Client.CopyVolume(t.Context(), "shop-web", "own", in, nil)))
+	})
+}

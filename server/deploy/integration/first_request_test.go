@@ -1,0 +1,67 @@
+//go:build slow
+
+package integration
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/servertest"
+)
+
+func TestFirstRequestWarnsOfABrokenApp(t *testing.T) {
+	for how, want := range map[string]string{"200": "", "404": "", "hang": "", "close": "", "500": "with status 500", "crash": "web.1 crashed"} {
+		servertest.RunInBubble(t, how, func(t *testing.T) {
+			h := servertest.NewHost(t)
+			h.CreateApp("blog")
+			h.Must(servertest.ErrorOf(h.Client.ChangeConfig(t.Context(), "blog", servertest.Assignments("STUB_RESPONSE="+how))))
+			began := time.Now()
+			res, n, err := h.Deploy("blog", servertest.Procfile("web: ok\n"))
+			h.Must(err)
+			if strings.Contains(n.String(), "is live") != (want == "") || !strings.Contains(res.Problem, want) {
+				t.Errorf("problem %q after:\n%s", res.Problem, n)
+			}
+			for _, text := range []string{want, "v1 is deployed, but", "GET /", "hello from web.1", "paas logs -a blog"} {
+				if text != "" && strings.Contains(n.String(), text) != (want != "") {
+					t.Errorf("%q in:\n%s", text, n)
+				}
+			}
+			if x, err := h.Server.Store.State().Deployment(res.Deployment); err != nil || x.Problem != res.Problem {
+				t.Errorf("the stored deployment is %+v, %v; want the problem %q", x, err, res.Problem)
+			}
+			if took := time.Since(began); took > 4*time.Second || how == "200" && took > time.Second {
+				t.Errorf("the deployment took %s", took)
+			}
+			if _, n, err = h.Deploy("blog", servertest.Procfile("web: ok 2\n")); err != nil || strings.Contains(n.String(), "GET /") {
+				t.Errorf("second deployment: %v\n%s", err, n)
+			}
+		})
+	}
+}
+
+// A client also follows a deployment in this way after a leader change.
+func TestFirstRequestFollowsARetry(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		h.CreateApp("blog")
+		_, _, err := h.Deploy("blog", servertest.Procfile("web: needs STUB_RESPONSE\n"))
+		servertest.WantKind(t, err, cluster.KindRolloutFailed, "rollout.crashed")
+		res, err := h.Client.Rollback(t.Context(), "blog", api.Rollback{To: 1, Again: true, Config: new(servertest.Assignments("STUB_RESPONSE=crash"))})
+		h.Must(err)
+		for range 2 {
+			var last api.Progress
+			h.Must(h.Client.WatchDeployment(t.Context(), "blog", res.Deployment, res.RecordProblem(func(p api.Progress) { last = p })))
+			if last.Text != "v2 is deployed, but "+res.Problem {
+				t.Errorf("%q with the problem %q", last.Text, res.Problem)
+			}
+		}
+		for a := range h.Server.Store.State().ReplicasOf("blog") {
+			if a.Observed.Restarts > 1 {
+				t.Errorf("%s got %d requests", a.Instance(), a.Observed.Restarts)
+			}
+		}
+	})
+}

@@ -1,0 +1,9 @@
+package integration
+
+import (
+	"testing"
+
+	"paas/server/servertest"
+)
+
+func TestMain(m *testing.M) { servertest.Main(m) }

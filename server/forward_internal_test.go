@@ -1,0 +1,50 @@
+package server
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"paas/cluster"
+)
+
+// roundTripper is a leader that answers as the test likes.
+type roundTripper func(*http.Request) (*http.Response, error)
+
+func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
+
+// A server that does not lead may say so late, when a part of a large body is gone:
+// the rest of it alone must not go to the next one.
+func TestHalfABodyIsSentToNobody(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		reads bool // the first leader a part of the body
+		tries int
+	}{{"said at once", false, 2}, {"said late", true, 1}} {
+		tries := 0
+		to := &toLeader{Plane: deposedLeader(t), transport: roundTripper(func(r *http.Request) (*http.Response, error) {
+			tries++
+			if tries == 1 {
+				if c.reads {
+					_, _ = io.CopyN(io.Discard, r.Body, 10)
+				}
+				return &http.Response{StatusCode: http.StatusServiceUnavailable, Header: http.Header{headerNotLeading: {"1"}}, Body: http.NoBody}, nil
+			}
+			_, _ = io.Copy(io.Discard, r.Body)
+			return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, nil
+		})}
+		ctx, end := context.WithCancel(t.Context())
+		req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://paas/v1/deploy", io.MultiReader(strings.NewReader("source"), strings.NewReader(" and more")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		req.ContentLength = -1 // as a server has it
+		resp, err := to.RoundTrip(req)
+		if (err != nil) != c.reads || c.reads && cluster.KindOf(err) != cluster.KindUnavailable || tries != c.tries {
+			t.Errorf("%s: %v, %v after %d tries", c.name, resp, err, tries)
+		}
+		end()
+	}
+}

@@ -1,0 +1,9 @@
+package projects_test
+
+import (
+	"testing"
+
+	"paas/server/servertest"
+)
+
+func TestMain(m *testing.M) { servertest.Main(m) }

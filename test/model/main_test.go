@@ -1,0 +1,11 @@
+//go:build slow
+
+package model
+
+import (
+	"testing"
+
+	"paas/server/servertest"
+)
+
+func TestMain(m *testing.M) { servertest.Main(m) }

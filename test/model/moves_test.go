@@ -1,0 +1,77 @@
+//go:build slow
+
+package model
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"testing"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/servertest"
+)
+
+// moveTwoVolumes gives an app a second volume for the time of a move. The leader changes after n/2 entries.
+func (m *model) moveTwoVolumes(app cluster.AppName, n int) error {
+	v, err := m.mounted(app)
+	if err != nil {
+		return err
+	}
+	second := cluster.VolumeName(fmt.Sprint("second-", m.next()))
+	if err := m.prepare(func() error {
+		return cmp.Or(servertest.ErrorOf(m.client().CreateVolume(m.ctx(), app, api.CreateVolume{Name: second})),
+			servertest.ErrorOf(m.client().AttachVolume(m.ctx(), app, second, api.AttachVolume{Path: "/second", Process: v.Process})))
+	}); err != nil {
+		return err
+	}
+	err = m.moveToNextNode(v, n/2)
+	m.checkpoint()
+	return cmp.Or(err, m.prepare(func() error {
+		m.ask(app, "volume at /second", "schedule at /second")
+		return m.client().DetachVolume(m.ctx(), app, second, "")
+	}))
+}
+
+// moveToNextNode requires that all volumes next to v arrive with their data. With one node, the move must change nothing.
+func (m *model) moveToNextNode(v *cluster.Volume, entries int) error {
+	at := slices.IndexFunc(m.servers, func(h *servertest.Host) bool { return h.Server.Node().ID == v.Node })
+	to := servertest.Pick(m.servers, at+1).Server.Node().ID
+	in := api.CopyVolume{Action: api.CopyMove, Name: cluster.VolumeName(fmt.Sprint("moved-", m.next())), Node: string(to)}
+	client, sources := m.client(), m.state().ColocatedWith(v)
+	move := func() error { return servertest.ErrorOf(client.CopyVolume(m.ctx(), v.App, v.Name, in, nil)) }
+	if to == v.Node {
+		if err := move(); !isRefusal(err) {
+			return fmt.Errorf("a move to the volume's own node returns %v", err)
+		}
+		return nil
+	}
+	for _, source := range sources {
+		m.ask(source.App, "volume")
+	}
+	result := make(chan error, 1)
+	if err := m.interrupt(entries, func() error { go func() { result <- move() }(); return nil }, func() bool {
+		target, err := m.state().Volume(v.App, in.Name)
+		return len(result) > 0 && (err != nil || target.Copy == nil)
+	}); err != nil {
+		return err
+	}
+	for _, source := range sources {
+		now, err := m.state().Volume(source.App, source.Name)
+		if err != nil || now.Node != to || m.diskOf(now).Read(now.ID) != m.diskOf(source).Read(source.ID) {
+			return fmt.Errorf("volume %s has not arrived with its data; the move returns %v", source.Name, <-result)
+		}
+		m.programs.With(func() { m.programs.Log[now.ID] = slices.Clone(m.programs.Log[source.ID]) }) // no backup may have those yet
+	}
+	return nil
+}
+
+func TestModelMovesSurviveALeaderChangeAfterEachEntry(t *testing.T) {
+	inWorld(t, modelCluster{servers: 3, memoryBytes: roomyNode}, func(m *model) {
+		m.mustRun("move two volumes @shop/web")
+		for entries := range m.entries {
+			m.mustRun("move two volumes @shop/web %d", 2*(entries+1))
+		}
+	})
+}

@@ -1,0 +1,185 @@
+//go:build slow
+
+package model
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// TestModelScenarios runs fixed sequences, in which only the steps with "!" are refused or fail. Every operation succeeds in
+// one of them, so that none can become a step that is always refused.
+func TestModelScenarios(t *testing.T) {
+	unused := modelOperations()
+	run := func(size modelCluster, scenarios map[string]string) {
+		for name, text := range scenarios {
+			steps, lines := parseSteps(strings.ReplaceAll(text, "!", "")), strings.Split(text, ";")
+			for i, s := range steps {
+				if !strings.HasSuffix(lines[i], "!") {
+					delete(unused, s.operation)
+				}
+			}
+			t.Run(name, func(t *testing.T) {
+				story, err := runModel(t, size, steps)
+				for i, r := range story {
+					if (r.refusal != nil) != strings.HasSuffix(lines[i], "!") {
+						err = errors.Join(err, fmt.Errorf("step %d, %s, has the wrong result", i, r.step))
+					}
+				}
+				if err != nil {
+					t.Errorf("%v\nafter:%s", err, story)
+				}
+			})
+		}
+	}
+	for _, scenarios := range []map[string]string{appScenarios(), dataScenarios(), projectScenarios()} {
+		run(modelCluster{servers: 1, memoryBytes: roomyNode}, scenarios)
+	}
+	run(modelCluster{servers: 3}, clusterScenarios())
+	for name := range unused {
+		t.Errorf("no scenario has the operation %q", name)
+	}
+}
+
+func appScenarios() map[string]string {
+	return map[string]string{
+		"manual settings survive": `
+			set a job @blog 1; resize; set a check; roll back; remove a job; roll back @ 2; set a variable; promote;
+			review @ 1; rename; restart; end reviews; unset a variable; destroy and recreate`,
+		"previews tell whether there is downtime": `
+			restart; detach the volume; restart; set a variable; set a variable; set a variable @ 1; roll back; deploy;
+			link; promote; deploy in a task; retry with a variable; roll back @ 1`,
+		"paths and ports follow their apps": `
+			staging's owner: add a path @shop/web!; add a path; add a path @shop/store!; open a port @blog;
+			open a port @ 1; rename; close a port; apply @shop/web 1; roll back; remove a path @ 1; destroy and recreate`,
+		"rules survive, and cover review apps": `
+			viewer: set a limit @blog 1!; set a limit @ 1; set a limit @ 2; set a limit @ 3; set a limit @ 5;
+			set a limit @ 9; set sign-in @ 2; set an allowlist @ 1; review; set a password @ 1; deploy @ 2; roll back;
+			promote; rename; change the leader; set a limit; destroy and recreate`,
+		"build and cluster settings survive": `
+			viewer: set build settings @blog 1!; developer: change a setting!; set build settings @ 1; deploy;
+			deploy with a build command; roll back; review; set the backup time; change a setting; change a setting @ 3;
+			developer: change a catalog!; change a catalog; change the leader; change a catalog; change a catalog @ 1;
+			set build settings; deploy`,
+		"an update outlasts its file, a rename and a restore": `
+			set an update policy @shop/web 3!; open a window; viewer: check the image!; apply; open a window @ 1; rename;
+			open a window @ 2; restore a volume in place; open a window @ 3; check the image; set an update policy;
+			apply; roll back`,
+		"an update does not leave the volume of a single app behind": `
+			open a window @blog 3; open a window`,
+		"an update does not delete the files of a service without its volume": `
+			open a window @shop/web; detach the volume; open a window`,
+		"an app keeps its detection and its database variables": `
+			choose a detection @staging; deploy Laravel; set database variables @ 2; roll back @ 1; rename; rotate;
+			agent: set database variables @ 3!; rehearse; review; restore a database and link it; change the leader; deploy;
+			choose a detection @ 2; roll back; unlink`,
+		"a role ends with its app": `
+			restore a volume and attach it; blog's developer: attach an old volume; staging's owner: deploy!;
+			look around; destroy and recreate; blog's developer: deploy!; grant roles;
+			blog's developer: attach an old volume!; developer: attach an old volume; claim a project;
+			claim a project @ 1; issue credentials; remove a user; look around @ 4`,
+	}
+}
+
+func dataScenarios() map[string]string {
+	return map[string]string{
+		"all variables stay on one database": `
+			link @staging 4; copy the URL; refer to the database @ 1; deploy; set a variable; roll back only the code @ 1;
+			restore a database and link it; roll back @ 1; rotate; roll back;
+			link and crash; upgrade a database; copy the URL; rename a database; roll back; unlink; roll back @ 1`,
+		"the parts of a login stay together": `
+			apply @site/web login-parts; rotate; roll back; restore a database and link it; roll back; apply and confirm;
+			clone @ 1; rotate @site-qa/web`,
+		"a rollback does not undo an unlink in a project": `
+			apply @shop/web 1; unlink; roll back; apply`,
+		"no variable returns to a database that only a leftover variable uses": `
+			apply @shop/web login-parts; refer to the database; apply and confirm @ no-database; link; roll back @ 1`,
+		"a variable that a rollback keeps still comes from the file": `
+			apply and confirm @site/web no-database; roll back and confirm; agent: roll back; roll back only the code @ 1`,
+		"an apply does not undo a restore": `
+			restore a volume and attach it @shop/web; apply!; apply and confirm @ other-volume; roll back!;
+			roll back and confirm; destroy a volume`,
+		"restores and imports keep links and schedules": `
+			restore a volume in place @shop/web; restore a database in place; apply @ 1; roll back; reset a database;
+			restore a database in place @ 1; retry a restore in place; viewer: import a volume!; import a volume @ 1;
+			download a volume; schedule backups`,
+		"a recovery brings everything back": `
+			add a bucket @site/web; restore a database in place @ 1; import a volume; test a restore; lose everything;
+			restore a volume in place; replace the bucket; let days pass @ 2; lose everything; apply @ 1; roll back`,
+		"a rehearsal changes nothing": `
+			viewer: rehearse @staging!; rehearse @ 1; rename a database; rename; restore a database in place; rehearse;
+			rotate; rehearse in a task`,
+		"a rollback with data keeps links and settings": `
+			set a job @staging; roll back a migration @ 3; rotate; rename; restore a database in place;
+			roll back with data @ 7; roll back @ 1; roll back a migration @shop/web`,
+	}
+}
+
+func projectScenarios() map[string]string {
+	return map[string]string{
+		"only its setup job opens a service": `
+			apply with a setup job @shop/web failing!; set a variable; roll back; rename; change the leader;
+			clone @ failing!; apply with a setup job @ 1; apply with a setup job @ 3 failing!; apply with a seed`,
+		"a file changes only the rules of a file": `
+			set a limit @shop/web 5; set a limit @ 1; set an allowlist @ 1; apply @ limits allow; set a variable; clone;
+			roll back @ 1; set sign-in @ 1; push a commit @ except; review a project @ 1`,
+		"a clone shares nothing": `
+			apply and confirm @shop/web secret-file outside-link; share a variable; set a variable; copy the URL;
+			adopt or release an app; clone @ 1; write data @shop-qa/web; apply!; apply @ outside-link; share a variable;
+			promote a project @shop/web 4; roll back; look around @ 2; recreate the project @shop-qa/web`,
+		"a commit takes no risk by itself": `
+			push a commit @site/web allow shared; push a commit @ allow!; push a commit @ no-database!;
+			change the leader; push a broken commit; push a commit @ 1; roll back; share a variable;
+			look around @site/store 2; push a commit @site/web 3; approve the commit`,
+		"a shared variable undoes no rollback": `
+			push a commit @site/web shared; push a commit @ variable; roll back; share a variable; approve the commit`,
+		"a promotion repeats a migration, and keeps an update": `
+			apply @shop/web migrate; clone; open a window @shop/store; promote a project @shop/web 1 failing!;
+			promote a project @ 1`,
+		"an agent opens and removes nothing": `
+			apply @shop/web private; agent: roll back!; agent: apply @ private!; agent: prune!; set a variable;
+			agent: roll back; agent: apply @ 1; reading agent: restart!`,
+		"protection covers data": `
+			protect or unprotect @shop/web; team: deploy; team: restore a database in place!; team: schedule backups!;
+			team: set a job!; team: review @ 1!; operator: restore a volume in place; destroy a volume!; prune!;
+			look around @ 7`,
+		"a plan shows that a volume returns to an older image": `
+			open a window @shop/web 91; detach the volume; roll back @ 82; agent: apply and confirm`,
+		"a held commit leaves a service without an old value alone": `
+			apply and confirm @shop/web 0 shared release; push a commit @ 0; roll back only the code @ 15;
+			share a variable @ 4; apply @ 119; approve the commit @ 101!`,
+		"the upgrade of a leftover database still names the current one": `
+			apply and confirm @site/web 0 no-database outside-link release; push a commit @ 0; look around @site-qa/web 44;
+			reading agent: check the image @staging 22!; upgrade a database @site/web 37; apply @site/store 64 variable failing!;
+			upgrade a database @ 92`,
+		"a refused upgrade creates no database": `
+			protect or unprotect @site/web; developer: upgrade a database!; operator: upgrade a database`,
+		"a commit with an earlier tag is held before its migration": `
+			push a commit @shop/web 1 migrate; push a commit @ 3; push a commit @ 1!; approve the commit`,
+		"a commit whose image turns out to be rolled back is held before its migration": `
+			push a commit @shop/web 1 migrate; push a commit @ shared; roll back @shop/store; deploy;
+			push a commit @ 3!; approve the commit`,
+		"a commit does not leave only the direct URL": `
+			push a commit @site/web; copy the URL; push a commit @ no-database!; approve the commit; link`,
+		"secrets outlast a service, but not a project": `
+			share a variable @shop/web; prune; change the leader @shop/store; apply @shop/web; recreate the project @ 1;
+			team: deploy!`,
+	}
+}
+
+// clusterScenarios run on 3 servers with little memory.
+func clusterScenarios() map[string]string {
+	return map[string]string{
+		"a build continues under the next leader": `
+			label a build node @blog 3; deploy across leaders; rename; review @ 1; label a build node @ 4;
+			deploy across leaders @shop/web; roll back @blog; label a build node @ 8; deploy across leaders;
+			deploy in a task; change the leader; change the leader @ 1`,
+		"volumes move together": `
+			move two volumes @blog; deploy; roll back; deploy @shop/web; move two volumes @ 7; roll back; apply`,
+		"services and clones fit on small nodes": `
+			restart @blog; restart @staging; apply with a seed @shop/web; review @blog; clone @shop/web 1;
+			restore a volume and attach it; apply with a seed`,
+	}
+}
