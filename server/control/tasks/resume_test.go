@@ -1,0 +1,132 @@
+package tasks_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/servertest"
+)
+
+func deployImage(app cluster.AppName) api.TaskStep {
+	return api.TaskStep{App: app, Image: &api.DeployImage{Image: "site:2"}}
+}
+
+// gatedProject returns a step whose first service starts only when the gate opens.
+func gatedProject(h *servertest.Host) api.TaskStep {
+	return api.TaskStep{Project: &api.TaskProject{Project: h.Translate(`services:
+  one: {image: x, command: [boot, gate]}
+  two: {image: x, command: [ok], depends_on: [one]}`)}}
+}
+
+func startUntilGate(h *servertest.Host, steps ...api.TaskStep) cluster.TaskID {
+	id := h.StartTask(h.Client, steps...)
+	h.Await("the first service starts", func() bool { return h.Agent.Running("shop-one") == 1 })
+	return id
+}
+
+func wantFailure(h *servertest.Host, id cluster.TaskID, step int, reason string) {
+	h.T.Helper()
+	task := h.AwaitTask(id)
+	if task.State != cluster.TaskFailed || task.Step != step || !strings.Contains(task.Error.Error(), reason) {
+		h.T.Errorf("the task has %s at step %d with %v, want a failure at %d with %q", task.State, task.Step, task.Error, step, reason)
+	}
+}
+
+func TestATaskStopsAtItsFirstFailure(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		h.CreateApp("blog")
+		h.CreateApp("wiki")
+		h.Images.Unpulled = "gone:1"
+		broken := api.TaskStep{App: "blog", Image: &api.DeployImage{Image: "gone:1"}}
+		wantFailure(h, h.StartTask(h.Client, deployImage("blog"), broken, deployImage("wiki")), 1, "cannot be pulled")
+		if h.LatestOf("blog") != 1 || h.LatestOf("wiki") != 0 {
+			t.Errorf("blog is at %s and wiki at %s", h.LatestOf("blog"), h.LatestOf("wiki"))
+		}
+	})
+}
+
+func TestALaterStepFollowsARename(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		h.CreateApp("blog")
+		id := startUntilGate(h, gatedProject(h), deployImage("blog"))
+		h.Must(servertest.ErrorOf(h.Client.RenameApp(t.Context(), "blog", api.RenameApp{Name: "news"})))
+		running, err := h.Client.Tasks(t.Context())
+		if err != nil || len(running) != 1 || running[0].Steps[1].App != "news" {
+			t.Errorf("the running tasks are %+v, %v", running, err)
+		}
+		h.Agent.OpenGate("gate")
+		if h.WantTask(id, cluster.TaskSucceeded); h.LatestOf("news") != 1 {
+			t.Errorf("the renamed app is at %s", h.LatestOf("news"))
+		}
+	})
+}
+
+func TestALaterStepSparesANewAppOfTheSameName(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		h.CreateApp("blog")
+		id := startUntilGate(h, gatedProject(h), deployImage("blog"))
+		h.Must(h.Client.DestroyApp(t.Context(), "blog", "blog"))
+		h.CreateApp("blog")
+		h.Agent.OpenGate("gate")
+		if wantFailure(h, id, 1, "destroyed meanwhile"); h.LatestOf("blog") != 0 {
+			t.Error("the task has deployed the new app")
+		}
+	})
+}
+
+func TestAnInterruptedStepIsRepeatedOnlyIfThatIsSafe(t *testing.T) {
+	for reason, c := range map[string]struct {
+		prune    bool
+		restarts int
+		outage   time.Duration
+	}{
+		"not safe to repeat": {prune: true, restarts: 1},
+		"too often":          {restarts: 4},
+		"too long ago":       {restarts: 1, outage: 3 * time.Hour},
+	} {
+		servertest.RunInBubble(t, reason, func(t *testing.T) {
+			h := servertest.NewHost(t)
+			step := gatedProject(h)
+			step.Project.Prune = c.prune
+			id := startUntilGate(h, step)
+			for range c.restarts {
+				h.Stop()
+				servertest.PassTime(c.outage)
+				h.Start()
+				h.Await("the step continues", func() bool {
+					task, err := h.Client.Task(t.Context(), id)
+					return err == nil && slices.ContainsFunc(task.Output, func(p api.Progress) bool {
+						return strings.HasPrefix(p.Text, "Continuing")
+					})
+				})
+			}
+			h.Agent.OpenGate("gate")
+			if wantFailure(h, id, 0, reason); h.LatestOf("shop-two") != 0 {
+				t.Error("the rest of the project was applied")
+			}
+		})
+	}
+}
+
+func TestATaskAppliesOnlyTheAcceptedPlan(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		h.Apply(`services: {web: {image: "web:1"}}`)
+		next := h.Translate(`services: {web: {image: "web:2"}}`)
+		plan, _ := h.Plan(next)
+		next.IfPlan = plan.ID
+		h.Apply(`services: {web: {image: "web:3"}}`)
+		before := h.LatestOf("shop-web")
+		err := h.RunTask(h.Client, api.TaskStep{Project: &api.TaskProject{Project: next}})
+		if servertest.WantKind(t, err, cluster.KindConflict, "plan_stale"); h.LatestOf("shop-web") != before {
+			t.Error("the outdated plan was applied")
+		}
+	})
+}
