@@ -71,8 +71,11 @@ func (d *delivery) appWithDatabase(app string) {
 	d.must(d.home, "link", app, app+"-db")
 }
 
+// wantVariables requires that a review app has exactly these variables, and those that describe its pull request.
 func (d *delivery) wantVariables(app string, want ...string) {
 	d.t.Helper()
+	want = append(want, "REVIEW_APP_BRANCH", "REVIEW_APP_PULL_REQUEST", "REVIEW_APP_URL")
+	slices.Sort(want)
 	var info api.AppInfo
 	d.into(&info, d.home, "apps", "info", "-a", app)
 	if got := slices.Sorted(maps.Keys(info.Config)); !slices.Equal(got, want) {
