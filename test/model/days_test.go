@@ -62,7 +62,7 @@ func (m *model) checkDailyBackup(x *cluster.Archive) error {
 	return nil
 }
 
-// checkRetention requires that an archive has lost only the backups that docs/retention.md lets go. left are those it has now.
+// checkRetention requires that an archive has lost only the backups that docs/reference/limits.md lets go. left are those it has now.
 func (m *model) checkRetention(was api.ArchiveInfo, left []time.Time) error {
 	if !was.EndedAt.IsZero() && time.Since(was.EndedAt) >= cluster.BackupsKept && m.state().Archive(was.ID) == nil {
 		return nil

@@ -144,7 +144,7 @@ func TestUnreachableShallowCommitIsNoCorruption(t *testing.T) {
 func TestCollectionKeepsReleasesAndTheirLFSFiles(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("git-lfs"); err != nil {
-		t.Skip("git-lfs is not installed")
+		fixture.Missing(t, "git-lfs is not installed")
 	}
 	h, c := servertest.NewHostAndClone(t)
 	c.Must("lfs", "install")

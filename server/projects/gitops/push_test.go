@@ -174,7 +174,7 @@ func TestAPushToAProjectWorksOverSSH(t *testing.T) {
 	h.Restart()
 	c, key := newProjectClone(h, servertest.CommittedFile), filepath.Join(t.TempDir(), "key")
 	if out, err := exec.Command("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key).CombinedOutput(); err != nil {
-		t.Skipf("ssh-keygen is needed: %v %s", err, out)
+		fixture.Missing(t, "ssh-keygen is needed: %v %s", err, out)
 	}
 	public, err := os.ReadFile(key + ".pub")
 	h.Must(err)
