@@ -162,6 +162,11 @@ func TestEveryCommandTypeIsKnownAndRoundTrips(t *testing.T) {
 
 // The numbers are in logs on disks: this test fails when one changes.
 func TestCommandNumbersAreForEver(t *testing.T) {
+	for i, c := range []Command{CloseBuild{}, ForgetBucket{}, RecordRestorePoint{}, AdvanceMove{}, RecordProblem{}} {
+		if want := typeCloseBuild + commandType(i); typeOf(c) != want { // the released data pins the earlier ones
+			t.Errorf("%T has number %d, want %d: add new commands at the end", c, typeOf(c), want)
+		}
+	}
 	for want, got := range map[commandType]commandType{
 		1: typeBootstrap, 2: typeCreateApp, 5: typeChangeConfig, 8: typeCreateRelease, 12: typeApplyPlan,
 		13: typeObserve, 17: typeRemoveDomain, 20: typeRevokeToken, 24: typeReleaseLock, 25: typeAudit,

@@ -162,9 +162,9 @@ const (
 	typeResumeBuild
 	typeCloseBuild
 	typeForgetBucket
-	typeRecordProblem
 	typeRecordRestorePoint
 	typeAdvanceMove
+	typeRecordProblem
 	typesEnd // keep last
 )
 
