@@ -322,9 +322,8 @@ func (w *watcher) outcome(ctx context.Context, st *cluster.State, x *cluster.Dep
 	if advice := diagnosis.Advice(st, x, log); advice != "" {
 		e.Hint = advice + "\nor " + e.Hint
 	}
-	if r, err := st.Release(x.App, x.Release); err == nil && r.RollbackOf != 0 && f.Code == codeReleaseFailed {
-		e.Hint = fmt.Sprintf("if it refuses newer migrations, roll back without it: paas rollback %s -a %s --skip-release-command\nor %s",
-			r.RollbackOf, x.App, e.Hint)
+	if r, err := st.Release(x.App, x.Release); err == nil && r.RollbackOf != 0 && f.Code == codeReleaseFailed && f.ExitCode != 0 {
+		e.Hint = "if it refuses newer migrations, repeat the rollback with --skip-release-command\nor " + e.Hint
 	}
 	return &loggedError{err: e, log: log}
 }
