@@ -276,6 +276,8 @@ type ServicePlan struct {
 	// Restart is set if running replicas are replaced, and Downtime if they stop before their successors start.
 	Restart  bool `json:"restart,omitempty"`
 	Downtime bool `json:"downtime,omitempty"`
+	// NewRelease is set if the service gets a release or a run. Only the server sets it.
+	NewRelease bool `json:"-"`
 	// Pending is set if the service needs an ApplyService request, and NeedsSource if that must carry the source.
 	Pending     bool                   `json:"pending,omitempty"`
 	NeedsSource bool                   `json:"needs_source,omitempty"`

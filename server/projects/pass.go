@@ -243,6 +243,7 @@ func (p *pass) settleDeployments() {
 		if x := p.st.ActiveDeployment(s.plan.App); x != nil {
 			s.record(change, "wait", "for the rollout of %s", x.Release)
 			s.plan.Pending, s.plan.NeedsSource = s.Database == nil, s.uploads()
+			s.plan.NewRelease = s.plan.Pending
 			p.serve(s)
 		}
 	}

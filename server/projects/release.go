@@ -44,6 +44,7 @@ func (p *pass) planRelease(s *service) error {
 	}
 	if u.newImage || u.changed {
 		s.plan.Pending, s.plan.NeedsSource = true, s.plan.NeedsSource || u.newImage && s.uploads()
+		s.plan.NewRelease = true
 		before, c := p.st, p.commandFor(s, u)
 		if err := p.planGate(s, c); err != nil {
 			return err
@@ -60,7 +61,7 @@ func (p *pass) planRelease(s *service) error {
 		}
 	}
 	if p.runIsDue(s) {
-		s.plan.Pending = true
+		s.plan.Pending, s.plan.NewRelease = true, true
 		s.record(add, "run", "once, until it exits")
 	}
 	if _, public := releaseplan.ProcessesOf(p.st, s.plan.App, p.app(s).Current)[cluster.ProcessWeb]; public {

@@ -63,7 +63,7 @@ func (c *checkout) rolledBack(plan *api.ProjectPlan) (all []api.ServicePlan) {
 	st := c.Store.State()
 	p, _ := st.Project(plan.Project)
 	for _, s := range plan.Services {
-		if st.LookupApp(s.App) == nil || !s.Pending {
+		if st.LookupApp(s.App) == nil || !s.NewRelease {
 			continue
 		}
 		// Like the plan, this assumes that a rollback in progress succeeds.
