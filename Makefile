@@ -1,9 +1,9 @@
 # "make up" runs paas on this machine, and "make test" tests it. "make help" lists the other targets.
 
-# The commit comes from git, because Go records none in a linked worktree. Only a release takes its version from a tag.
+# The version is that of the nearest tag, or else the number in the source with the commit.
 NUMBER := $(shell sed -n 's/^const Number = "\(.*\)"/\1/p' identity/release/version/number.go)
-VERSION := v$(NUMBER)-dev$(addprefix +,$(shell git describe --always --dirty --abbrev=8 --exclude '*' 2>/dev/null))
-release: VERSION := $(or $(shell git describe --tags --exact-match --dirty 2>/dev/null),$(VERSION))
+COMMIT := $(shell git describe --always --dirty --abbrev=8 --exclude '*' 2>/dev/null)
+VERSION := $(or $(shell git describe --tags --dirty 2>/dev/null),v$(NUMBER)-dev$(addprefix +,$(COMMIT)))
 export CGO_ENABLED = 0
 CPUS := $(shell nproc 2>/dev/null || sysctl -n hw.ncpu)
 # Tests share the binary's packages in the build cache. The linker would discard the debug information, and "make check" vets.

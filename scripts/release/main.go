@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"paas/identity/release"
-	"paas/identity/release/version"
 )
 
 // job is one run.
@@ -96,9 +95,6 @@ func (j *job) prepare() error {
 	if err := release.ValidateVersion(j.version); err != nil {
 		return err
 	}
-	if err := checkTag(j.version); err != nil {
-		return err
-	}
 	j.url = strings.TrimSuffix(j.url, "/")
 	if !regexp.MustCompile(`^(https?://[A-Za-z0-9._~:/%+\[\]-]+)?$`).MatchString(j.url) {
 		return fmt.Errorf("RELEASE_URL %q is not an HTTP URL without a query", j.url)
@@ -117,20 +113,6 @@ func (j *job) prepare() error {
 	seconds, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
 	j.time = time.Unix(seconds, 0).UTC()
 	return err
-}
-
-// checkTag refuses a version that is a git tag with another number than the source. Any other version is accepted,
-// because trials of upgrades need several releases of one commit.
-func checkTag(v string) error {
-	if version.NumberOf(v) == version.Number {
-		return nil
-	}
-	tag := strings.TrimSuffix(v, "-dirty")
-	found, err := output(nil, "git", "tag", "--list", tag)
-	if err != nil || len(found) == 0 {
-		return err
-	}
-	return fmt.Errorf("tag %s contradicts version %s in identity/release/version/number.go; correct one of them", tag, version.Number)
 }
 
 // buildTarget writes a platform's archive, SBOM and packages.

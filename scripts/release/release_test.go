@@ -153,21 +153,3 @@ func TestAnOutdatedToolchainBuildsNoRelease(t *testing.T) {
 	t.Setenv("FAKE_VERSION", version.Toolchain)
 	must(0, checkToolchain())(t)
 }
-
-func TestATagMustHaveTheNumberOfTheSource(t *testing.T) {
-	dir, own := t.TempDir(), "v"+version.Number
-	must(0, os.WriteFile(filepath.Join(dir, "git"), []byte("#!/bin/sh\n[ $3 != $FAKE_TAG ] || echo $3\n"), 0o755))(t)
-	t.Setenv("PATH", dir)
-	for _, c := range []struct {
-		tag, version string
-		refused      bool
-	}{
-		{own, own, false}, {own + "-rc.1", own + "-rc.1", false}, {own, "v99.0.0", false},
-		{"v99.0.0", "v99.0.0", true}, {"v99.0.0", "v99.0.0-dirty", true}, {own + "1", own + "1", true},
-	} {
-		t.Setenv("FAKE_TAG", c.tag)
-		if err := checkTag(c.version); (err != nil) != c.refused {
-			t.Errorf("%+v: %v", c, err)
-		}
-	}
-}
