@@ -37,14 +37,20 @@ func TestFlowsAreBoundedAndExpire(t *testing.T) {
 		for key := range 100 {
 			send("dns", key)
 		}
-		if send("game", 100); len(table.flows) != 9 || table.flows[0] == nil || table.flows[99] == nil || table.flows[100] == nil {
+		send("game", 100)
+		table.mu.Lock()
+		if len(table.flows) != 9 || table.flows[0] == nil || table.flows[99] == nil || table.flows[100] == nil {
 			t.Errorf("after a flood: %v", table.flows)
 		}
+		table.mu.Unlock()
 		for i, idle := range []time.Duration{shortIdle, longIdle - shortIdle} {
 			time.Sleep(idle)
-			if synctest.Wait(); len(table.flows) != 1-i || len(table.owners) != 1-i {
+			synctest.Wait()
+			table.mu.Lock()
+			if len(table.flows) != 1-i || len(table.owners) != 1-i {
 				t.Errorf("after another %s: %v", idle, table.flows)
 			}
+			table.mu.Unlock()
 		}
 	})
 }
