@@ -21,11 +21,11 @@ model: ## random operations of users in fake time, and which pairs of them met; 
 
 ROUNDS ?= 5
 stress: ## the unit tests ROUNDS times, next to a CPU hog and with random stalls of 2 s
-	for round in $$(seq $(ROUNDS)); do scripts/stress $(GO_TEST) -count=1 -timeout 30m $(UNIT) || exit 1; done
+	for round in $$(seq $(ROUNDS)); do scripts/stress $(GO_TEST) -tags slow -count=1 -timeout 30m $(UNIT) || exit 1; done
 
 RACE ?= ./store/... ./api/... ./agent/... ./router/... ./server/...
 race: ## the race detector on the packages in RACE; needs a C compiler, and compiles everything a second time
-	CGO_ENABLED=1 $(GO_TEST) -race -timeout 60m $(RACE)
+	CGO_ENABLED=1 $(GO_TEST) -race -tags slow -timeout 60m $(RACE)
 
 PROPERTIES = $$(git grep -l 'rapid\.Check' -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|')
 EXPLORE ?= 5m
@@ -40,9 +40,9 @@ interop: ## alerts, DNS updates, drains and buckets against real Alertmanager, P
 TELLING = npm_workspaces|postinstall_reads_the_app|pnpm_workspaces|build_sees_the_config|vite,_react|own_build|no_packages|workspace
 
 docker-test: ## tests of the edges, on the real engine
-	go test -tags docker -timeout 20m -run Docker ./agent ./builder
-	go test -tags docker -timeout 20m -run 'Docker(Node|FrontEnds|Python|Go)/($(TELLING))$$|DockerImagesMatch' ./test/languages
-	go test -tags docker -timeout 20m -p 1 -run Docker ./cli ./builder/cgroup ./agent/engine # alone: the limits of builds and the firewalls hold for the whole engine
+	go test -tags docker -count=1 -timeout 20m -run Docker ./agent ./builder
+	go test -tags docker -count=1 -timeout 20m -run 'Docker(Node|FrontEnds|Python|Go)/($(TELLING))$$|DockerImagesMatch' ./test/languages
+	go test -tags docker -count=1 -timeout 20m -p 1 -run Docker ./cli ./builder/cgroup ./agent/engine # alone: the limits of builds and the firewalls hold for the whole engine
 
 languages: build ## apps of every language that paas writes Dockerfiles for, on base images of Debian's and conda-forge's packages; needs micromamba, takes long
 	@scripts/images all languages postgres postgres18 valkey valkey9 mariadb mysql mongodb

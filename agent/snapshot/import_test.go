@@ -69,7 +69,7 @@ func TestImportPreservesWhatTarWrites(t *testing.T) {
 	for _, pack := range []string{"tar -c .", "tar -cz .", "tar -cS .", "tar -cS --format=posix .", "tar -c . ./twin", "busybox tar -c ."} {
 		t.Run(pack, func(t *testing.T) {
 			if _, err := exec.LookPath(strings.Fields(pack)[0]); err != nil {
-				t.Skip(err)
+				fixture.Missing(t, "%v", err)
 			}
 			to := t.TempDir()
 			result, err := Import(to, strings.NewReader(shell(t, from, pack)), nil)

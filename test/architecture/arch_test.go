@@ -502,6 +502,20 @@ func TestDockerTestsAreRun(t *testing.T) {
 	}
 }
 
+// TestDrillsAreRun: scripts/faults chooses drills by name.
+func TestDrillsAreRun(t *testing.T) {
+	for _, s := range tree(t) {
+		if s.dir != "test/e2e" || !strings.HasSuffix(s.path, "_faults_test.go") {
+			continue
+		}
+		for _, d := range s.file.Decls {
+			if f, ok := d.(*ast.FuncDecl); ok && strings.HasPrefix(f.Name.Name, "Test") && !strings.HasPrefix(f.Name.Name, "TestFault") {
+				t.Errorf("%s: the name of %s has to begin with TestFault, or no command runs it", s.at(f), f.Name.Name)
+			}
+		}
+	}
+}
+
 var shellNames = []string{"sh", "bash", "dash", "/bin/sh", "/bin/bash", "/usr/bin/bash", "/usr/bin/env"}
 
 func TestNothingReachesAShell(t *testing.T) {

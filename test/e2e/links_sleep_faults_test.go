@@ -9,7 +9,7 @@ import (
 )
 
 // An app that scales to zero stays awake under calls through a link, sleeps without them, and wakes for the next.
-func TestLinkKeepsAnAppAwakeAndWakesIt(t *testing.T) {
+func TestFaultLinkKeepsAnAppAwakeAndWakesIt(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
 	dir := h.repo("static")

@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"paas/internal/testutil/fixture"
 )
 
 // generated is an app that a framework's own generator makes.
@@ -97,7 +99,7 @@ func TestGenerators(t *testing.T) {
 	for name, g := range generatedApps() {
 		t.Run(name, func(t *testing.T) {
 			if g.needs != "" && os.Getenv("PAAS_GENERATORS_ONLINE") == "" {
-				t.Skipf("downloads from %s: set PAAS_GENERATORS_ONLINE=1", g.needs)
+				fixture.Missing(t, "downloads from %s: set PAAS_GENERATORS_ONLINE=1", g.needs)
 			}
 			dir := g.tree(t)
 			h.run(t, dir, "sh", "-ec", "git init -q -b main; git add -A; git commit -q -m First")

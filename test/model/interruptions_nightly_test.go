@@ -3,7 +3,6 @@
 package model
 
 import (
-	"os"
 	"testing"
 
 	"paas/server/servertest"
@@ -32,14 +31,10 @@ func TestModelProjectsSurviveALeaderChangeAfterEachEntry(t *testing.T) {
 	}
 }
 
-// TestModelUpdatesSurviveLeaderChanges interrupts an update after each of its changes of the state. With MODEL_SEEDS, each
+// TestModelUpdatesSurviveLeaderChanges interrupts an update after each of its changes of the state. Each
 // kind of update meets each kind of leader change at each point.
 func TestModelUpdatesSurviveLeaderChanges(t *testing.T) {
-	rounds := 1
-	if os.Getenv("MODEL_SEEDS") != "" {
-		rounds = 4
-	}
-	for round := range rounds {
+	for round := range 4 {
 		inWorld(t, modelCluster{servers: 3}, func(m *model) {
 			update := func(kind, at int) { m.mustRun("open a window @shop/web %d", kind+2*patchKinds*at) }
 			update(patchWithoutBackup+round%2*patchKinds, 1+round%2)
