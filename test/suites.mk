@@ -120,6 +120,4 @@ soak: ## the router's long tests, and half an hour of all kinds of requests with
 	CGO_ENABLED=1 go test -race -tags faults -count=1 -timeout 60m -run Soak -v ./router
 
 vulncheck: ## known vulnerabilities in the code that paas calls; VULNDB=URL names another copy of Go's database
-	GOBIN=$(CURDIR)/bin go install golang.org/x/vuln/cmd/govulncheck@latest
-	bin/govulncheck $(if $(VULNDB),-db $(VULNDB)) .
-	bin/govulncheck -C terraform $(if $(VULNDB),-db $(VULNDB)) .
+	scripts/vulncheck
