@@ -49,6 +49,8 @@ func listDeployments(ctx context.Context, in *command.Invocation) error {
 			why := format.OneLine(d.Canary)
 			if d.Failure != nil {
 				why = format.OneLine(d.Failure.Message)
+			} else if d.Problem != "" {
+				why = format.OneLine(d.Problem)
 			}
 			rows = append(rows, []string{string(d.ID), o.State(deploymentState(d.State)), display.VersionText(d.From),
 				display.VersionText(d.Release), format.Elapsed(took), display.Ago(d.CreatedAt), why})
