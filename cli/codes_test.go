@@ -79,7 +79,7 @@ func codesInSource(t *testing.T) map[string]string {
 func eachSourceFile(t *testing.T, fset *token.FileSet, f func(*ast.File)) {
 	t.Helper()
 	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.IsDir() && slices.Contains([]string{"scripts", "test", "testutil", "bin", ".paas", "testdata"}, d.Name()) {
+		if err == nil && d.IsDir() && slices.Contains([]string{"scripts", "test", "testutil", "servertest", "bin", ".paas", "testdata"}, d.Name()) {
 			return filepath.SkipDir
 		}
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {

@@ -32,6 +32,7 @@ func TestScripts(t *testing.T) {
 				return err
 			}
 			e.Defer(srv.Close)
+			e.Setenv("VERSION", programVersion())
 			home := filepath.Join(e.WorkDir, "home")
 			files := command.Settings{Dir: filepath.Join(home, "paas")}
 			if err := files.Put(&command.Target{Name: "test", Server: srv.URL, Token: fakeToken},

@@ -90,7 +90,7 @@ func TestTrimKeepsTheNewestLogsAndSourcesInUse(t *testing.T) {
 	}
 	used, err := d.sourceDir()
 	left := filepath.Join(d.tmp, "source-left")
-	if err := errors.Join(err, os.MkdirAll(filepath.Join(left, "deep"), 0o500)); err != nil {
+	if err := errors.Join(err, os.MkdirAll(filepath.Join(left, "deep"), 0o700), os.Chmod(left, 0o500)); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 { // the second round changes nothing
