@@ -8,6 +8,9 @@ unit: ## the tests without a build tag, which need no Docker
 slow: ## the tests with the tags slow and acme: whole servers in fake time, and certificates from a real ACME server
 	scripts/tagged 'slow|acme' $(GO_TEST) -tags slow,acme
 
+acme: ## only the certificates from a real ACME server
+	scripts/tagged acme $(GO_TEST) -tags acme
+
 exhaustive: ## the tests with the tag nightly, and every bad value for every flag
 	scripts/tagged nightly $(GO_TEST) -tags slow,nightly -count=1 -timeout 60m
 	PAAS_ALL_VALUES=1 $(GO_TEST) -count=1 -timeout 60m ./cli
