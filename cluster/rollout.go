@@ -172,7 +172,10 @@ func (s *State) OnTrial(app *App, now time.Time) *Deployment {
 			x, since = d, d.FinishedAt
 		case x == nil || !d.CreatedAt.Before(since.Add(TrialTime)):
 		case d.State.Ended():
-			since = d.FinishedAt
+			// Releases are rolled back from the newest to the oldest, so a later deployment may have ended earlier.
+			if d.FinishedAt.After(since) || s.Settings().FeatureLevel < LevelOrigins {
+				since = d.FinishedAt
+			}
 		default:
 			since = now
 		}

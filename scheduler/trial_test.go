@@ -133,19 +133,22 @@ func TestPreviousReleaseServesImmediately(t *testing.T) {
 	wantRuns(t, s, "web.1 v1")
 }
 
-// If two releases in a row crash soon, both are rolled back, and the last good release stays.
+// If several releases in a row crash soon, all are rolled back, even if that takes longer than one trial.
 func TestInterruptedTrialRestarts(t *testing.T) {
-	s := settled(t, formation{"web": 1}, "web")
-	s.now = s.now.Add(time.Hour)
-	for range 2 {
-		id := s.deploy("blog", diesSoon, "web")
-		s.until("it is live", func() bool { return s.deployment(id).State.Ended() })
-	}
-	s.until("both are taken back", func() bool { return len(s.relapsed) == 2 })
-	s.settle()
-	wantRuns(t, s, "web.1 v1")
-	if want := []release{{"blog", 3}, {"blog", 2}}; !slices.Equal(s.relapsed, want) {
-		t.Errorf("taken back: %v, want %v", s.relapsed, want)
+	for _, count := range []int{2, int(cluster.TrialTime/soon) + 3} {
+		s := settled(t, formation{"web": 1}, "web")
+		s.now = s.now.Add(time.Hour)
+		var want []release
+		for range count {
+			id := s.deploy("blog", diesSoon, "web")
+			s.until("it is live", func() bool { return s.deployment(id).State.Ended() })
+			want = slices.Insert(want, 0, release{"blog", s.deployment(id).Release})
+		}
+		s.elapse(2*time.Minute, 200*time.Millisecond)
+		wantRuns(t, s, "web.1 v1")
+		if !slices.Equal(s.relapsed, want) {
+			t.Errorf("rolled back: %v, want %v", s.relapsed, want)
+		}
 	}
 }
 
