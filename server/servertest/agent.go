@@ -80,10 +80,12 @@ func (a *StubAgent) connect(ctx context.Context, s *server.Server) error {
 	if err != nil {
 		return err
 	}
-	sess, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Calls: a, Heartbeat: a.Disk.Heartbeat, Volume: a.Disk.copy, Logger: slog.New(slog.DiscardHandler), Hello: mesh.Hello{
+	hello := mesh.Hello{
 		Node: cluster.Node{ID: node.ID, Name: name, Zone: zone, Router: a.Node == nil, Apps: true, Address: s.Addr().String(),
 			FeatureLevel: cmp.Or(a.Level, cluster.FeatureLevel), Arch: "amd64", MemoryBytes: cmp.Or(a.MemoryBytes, 1<<30), CPUMilli: 4000},
-		Observed: a.observed(nil)}, OnWelcome: func(w mesh.Welcome) { a.Welcome.Store(&w) }})
+		Observed: a.observed(nil)}
+	sess, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Calls: a, Heartbeat: a.Disk.Heartbeat, Volume: a.Disk.copy,
+		Logger: slog.New(slog.DiscardHandler), Hello: hello, OnWelcome: func(w mesh.Welcome) { a.Welcome.Store(&w) }})
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,8 @@ func (a *StubAgent) Logs(ctx context.Context, in mesh.LogsRequest, send func(mes
 	var lines []mesh.LogLine
 	for _, id := range in.Allocations {
 		if r := a.Replicas[id]; r != nil {
-			lines = append(lines, mesh.LogLine{At: r.Observation.StartedAt, Instance: r.Assignment.Instance(), Source: "app", Text: "hello from " + r.Assignment.Instance()})
+			lines = append(lines, mesh.LogLine{At: r.Observation.StartedAt, Instance: r.Assignment.Instance(),
+				Source: "app", Text: "hello from " + r.Assignment.Instance()})
 		}
 	}
 	a.Mu.Unlock()

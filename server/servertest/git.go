@@ -123,7 +123,8 @@ func (g Group) AwaitCopies(app cluster.AppName, ref, hash string) {
 			continue
 		}
 		git := h.Server.Components().Git
-		if _, err := git.Repositories().Output(h.T.Context(), git.Repositories().Path(cluster.AppKey(app)), nil, "fsck", "--full", "--strict", "--connectivity-only"); err != nil {
+		dir := git.Repositories().Path(cluster.AppKey(app))
+		if _, err := git.Repositories().Output(h.T.Context(), dir, nil, "fsck", "--full", "--strict", "--connectivity-only"); err != nil {
 			h.T.Errorf("%s: %v", h.Name, err)
 		}
 	}

@@ -112,7 +112,9 @@ func (h *Host) StepDown() (err error) {
 // Adopt starts a server that joined h's cluster.
 func (h *Host) Adopt(name string) *Host {
 	h.T.Helper()
-	other := &Host{T: h.T, Name: name, Listen: heldport.Address(h.T), Prober: h.Prober, Catalogs: h.Catalogs, Registry: h.Registry, Dir: filepath.Join(h.T.TempDir(), name), Images: &StubImages{Real: h.Images.Real}, Agent: NewStubAgent(h.T), Log: &fixture.Log{}, Token: h.Token, RaftTimeout: h.RaftTimeout}
+	other := &Host{T: h.T, Name: name, Listen: heldport.Address(h.T), Prober: h.Prober, Catalogs: h.Catalogs, Registry: h.Registry,
+		Dir: filepath.Join(h.T.TempDir(), name), Images: &StubImages{Real: h.Images.Real}, Agent: NewStubAgent(h.T),
+		Log: &fixture.Log{}, Token: h.Token, RaftTimeout: h.RaftTimeout}
 	other.Agent.Programs, other.Agent.MemoryBytes = h.Agent.Programs, h.Agent.MemoryBytes
 	h.T.Cleanup(func() {
 		if other.Stop != nil {
@@ -122,7 +124,8 @@ func (h *Host) Adopt(name string) *Host {
 			h.T.Logf("%s said:\n%s", name, other.Log)
 		}
 	})
-	if _, err := server.Join(h.T.Context(), InMemory(server.Config{Dir: other.Dir, Listen: other.Listen, Name: name, Zone: "a"}), h.JoinString(identity.RoleServer)); err != nil {
+	cfg := InMemory(server.Config{Dir: other.Dir, Listen: other.Listen, Name: name, Zone: "a"})
+	if _, err := server.Join(h.T.Context(), cfg, h.JoinString(identity.RoleServer)); err != nil {
 		h.T.Fatal(err)
 	}
 	other.Start()

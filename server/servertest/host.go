@@ -102,8 +102,8 @@ func NewOpenHost(t testing.TB, images func(*StubImages, builder.Config) (deploy.
 // MakeHost is NewOpenHost before it starts.
 func MakeHost(t testing.TB, images func(*StubImages, builder.Config) (deploy.Images, error)) *Host {
 	t.Helper()
-	h := &Host{T: t, Name: "node-1", Listen: heldport.Address(t), Dir: filepath.Join(t.TempDir(), "data"), Images: &StubImages{Real: images}, Agent: NewStubAgent(t), Log: &fixture.Log{},
-		Registry: &StubRegistry{},
+	h := &Host{T: t, Name: "node-1", Listen: heldport.Address(t), Dir: filepath.Join(t.TempDir(), "data"),
+		Images: &StubImages{Real: images}, Agent: NewStubAgent(t), Log: &fixture.Log{}, Registry: &StubRegistry{},
 		Prober: issuance.Prober{
 			Lookup: func(context.Context, string) ([]netip.Addr, error) {
 				return nil, &net.DNSError{Err: "no such host", IsNotFound: true}

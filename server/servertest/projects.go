@@ -79,7 +79,8 @@ func (h *Host) ApplySteps(p api.Project, limit int) error {
 		for i, s := range p.Services {
 			if step := plan.Services[i]; step.Pending && (len(s.DependsOn) > 0) == dependents && limit > 1 {
 				limit--
-				if _, err := h.Client.ApplyService(h.T.Context(), step.App, api.ApplyService{Project: p.Name, Service: s, Skipped: p.Skipped, IfRelease: step.Latest}, nil); err != nil {
+				in := api.ApplyService{Project: p.Name, Service: s, Skipped: p.Skipped, IfRelease: step.Latest}
+				if _, err := h.Client.ApplyService(h.T.Context(), step.App, in, nil); err != nil {
 					return err
 				}
 			}
