@@ -75,9 +75,9 @@ func TestFaultClusterRollingUpgrade(t *testing.T) {
 }
 
 // awaitFeatureLevel waits until all servers support the commands of this version.
-func (f *fleet) awaitFeatureLevel() {
-	f.t.Helper()
-	f.prints(fmt.Sprint("feature level ", cluster.FeatureLevel), "events")
+func (h *host) awaitFeatureLevel() {
+	h.t.Helper()
+	h.prints(fmt.Sprint("feature level ", cluster.FeatureLevel), "events")
 }
 
 // TestFaultClusterRollingFromRelease lets the last release upgrade itself with "paas cluster upgrade". No request

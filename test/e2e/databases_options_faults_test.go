@@ -313,7 +313,7 @@ func TestFaultDatabasesOfAReleasedVersion(t *testing.T) {
 	h.signal(syscall.SIGTERM)
 	h.bin = current
 	h.start()
-	h.prints("feature level 4", "events")
+	h.awaitFeatureLevel()
 	contains(t, "the URL without TLS", h.told("databases", "info", "postgres", "--url"), "/app?sslmode=disable")
 	for kind, sql := range kinds {
 		app := "on-" + kind

@@ -21,7 +21,7 @@ func TestFaultPairOfAReleasedVersion(t *testing.T) {
 			m.start()
 			b.allUp(time.Minute)
 		}
-		b.prints("feature level 4", "events")
+		b.awaitFeatureLevel()
 		b.stays()
 		b.lostNothing()
 	})
