@@ -16,7 +16,7 @@ func usesCgo() bool {
 
 // judgeBuild reports what a plain "go build" lacks.
 func judgeBuild(siteServer, cgo bool) (out []display.Finding) {
-	const do = "use a release, or build it with: make install"
+	const do = "build it again with: make install"
 	if !siteServer {
 		out = append(out, display.Warning("build", do,
 			"this build lacks the static file server, so static sites have a 10 times larger image and use more memory"))
