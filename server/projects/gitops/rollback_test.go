@@ -62,3 +62,23 @@ func TestARollbackThatLeavesTheFileInPlaceHoldsNoCommit(t *testing.T) {
 	f.WantConfig("shop-web", "MODE=new", "STRIPE=second-key")
 	f.WantConfig("shop-worker", "STRIPE=second-key", "-OWN")
 }
+
+func TestMoreReplicasUndoNoRollback(t *testing.T) {
+	t.Parallel()
+	f := followProjectWithKey(t)
+	for _, mode := range []string{"a", "b", "a"} {
+		text := fileWithKey("old")["compose.yaml"] +
+			"  mail: {image: mail, command: ok, scale: 2, environment: {API_KEY: own, MODE: " + mode + "}}\n"
+		f.Push(forgetest.Files{"compose.yaml": text}, cluster.CommitDeployed)
+	}
+	for _, to := range []cluster.ReleaseVersion{2, 1} { // v1 equals the file, although the commit is still rolled back
+		f.Change(f.Client.Rollback(t.Context(), "shop-mail", api.Rollback{To: to}))
+	}
+	fewer := api.Scale{Changes: []api.ScaleChange{{Type: cluster.ProcessMain, Quantity: 1}}}
+	f.Must(servertest.ErrorOf(f.Client.Scale(t.Context(), "shop-mail", fewer)))
+	f.Must(f.Share("shop", "API_KEY=second-key"))
+	if n := f.Server.Store.State().LookupApp("shop-mail").Scaled(cluster.ProcessMain); n != 2 {
+		p, _ := f.Server.Store.State().Project("shop")
+		t.Errorf("mail has %d replicas, want the 2 of the file; the commit: %+v", n, p.Source.Last)
+	}
+}
