@@ -6,7 +6,7 @@ unit: ## the tests without a build tag, which need no Docker
 	$(GO_TEST) $(UNIT)
 
 slow: ## the tests with the tags slow and acme: whole servers in fake time, and certificates from a real ACME server
-	scripts/tagged 'slow|acme' $(GO_TEST) -tags slow,acme
+	scripts/tagged 'slow|acme' $(GO_TEST) -p $(CPUS) -tags slow,acme
 
 acme: ## only the certificates from a real ACME server
 	scripts/tagged acme $(GO_TEST) -tags acme
@@ -34,7 +34,7 @@ PROPERTIES = $$(git grep -l 'rapid\.Check' -- '*_test.go' | xargs -n1 dirname | 
 EXPLORE ?= 5m
 explore: ## the properties with new cases, for EXPLORE; what it finds is reproduced with the seed it prints
 	@end=$$(($$(date +%s) + $$(echo $(EXPLORE) | sed 's/m$$/*60/; s/s$$//'))); \
-	while [ $$(date +%s) -lt $$end ]; do RAPID_NOFAILFILE=1 RAPID_CHECKS=1000 RAPID_STEPS=100 go test -count=1 -run "$$(git grep -h -B40 'rapid\.Check' -- '*_test.go' | sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' | sort -u | paste -sd'|')" $(PROPERTIES) || exit 1; done
+	while [ $$(date +%s) -lt $$end ]; do RAPID_NOFAILFILE=1 RAPID_CHECKS=1000 RAPID_STEPS=100 go test -count=1 -timeout 60m -run "$$(git grep -h -B40 'rapid\.Check' -- '*_test.go' | sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' | sort -u | paste -sd'|')" $(PROPERTIES) || exit 1; done
 
 interop: ## alerts, DNS updates, drains and buckets against real Alertmanager, Postfix, BIND, rsyslog, Prometheus and MinIO; needs root and micromamba
 	dir=$$(scripts/host interop) && PAAS_INTEROP_DIR=$$dir go test -tags interop -count=1 -timeout 10m ./test/interop

@@ -45,3 +45,12 @@ func TestModelUpdatesSurviveLeaderChanges(t *testing.T) {
 		})
 	}
 }
+
+func TestModelMovesSurviveALeaderChangeAfterEachEntry(t *testing.T) {
+	inWorld(t, modelCluster{servers: 3, memoryBytes: roomyNode}, func(m *model) {
+		m.mustRun("move two volumes @shop/web")
+		for entries := range m.entries {
+			m.mustRun("move two volumes @shop/web %d", 2*(entries+1))
+		}
+	})
+}

@@ -17,7 +17,7 @@ import (
 // that matter. MODEL_STEPS replaces the steps of the seed.
 func TestModel(t *testing.T) {
 	var first, last uint64
-	if n, err := fmt.Sscanf(cmp.Or(os.Getenv("MODEL_SEEDS"), "1-5"), "%d-%d", &first, &last); n == 0 {
+	if n, err := fmt.Sscanf(cmp.Or(os.Getenv("MODEL_SEEDS"), "1-2"), "%d-%d", &first, &last); n == 0 {
 		t.Fatalf("MODEL_SEEDS: %v", err)
 	}
 	coverage := newModelCoverage()

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"testing"
 
 	"paas/api"
 	"paas/cluster"
@@ -65,13 +64,4 @@ func (m *model) moveToNextNode(v *cluster.Volume, entries int) error {
 		m.programs.With(func() { m.programs.Log[now.ID] = slices.Clone(m.programs.Log[source.ID]) }) // no backup may have those yet
 	}
 	return nil
-}
-
-func TestModelMovesSurviveALeaderChangeAfterEachEntry(t *testing.T) {
-	inWorld(t, modelCluster{servers: 3, memoryBytes: roomyNode}, func(m *model) {
-		m.mustRun("move two volumes @shop/web")
-		for entries := range m.entries {
-			m.mustRun("move two volumes @shop/web %d", 2*(entries+1))
-		}
-	})
 }

@@ -45,7 +45,11 @@ func (m *model) rollbackTo(app cluster.AppName, n int) api.Rollback {
 }
 
 func (m *model) rollBack(app cluster.AppName, n int) error {
-	return m.rollBackWith(app, m.rollbackTo(app, n), decline)
+	in := m.rollbackTo(app, n)
+	if in.SkipReleaseCommand = !in.Again && n%5 == 4; in.SkipReleaseCommand {
+		m.title += " without its release command"
+	}
+	return m.rollBackWith(app, in, decline)
 }
 
 func (m *model) rollBackAndConfirm(app cluster.AppName, n int) error {
