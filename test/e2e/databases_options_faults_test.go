@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -75,11 +76,15 @@ func TestFaultEveryDatabaseVersion(t *testing.T) {
 		"mariadb":  {[]string{"-e", "create table t as select 'kept' v"}, []string{"-Ne", "select v from t"}, []string{"-Ne", "select version()"}},
 		"valkey":   {[]string{"set", "t", "kept"}, []string{"get", "t"}, []string{"eval", "return server.VALKEY_VERSION", "0"}},
 	}
+	withOwnDrill := map[string][]string{"mysql": {"8.4"}, "mongodb": {"8.0", "7.0"}} // see kindBed.life
 	for _, kind := range services.Kinds() {
 		recipe, err := services.Find(kind)
+		if err == nil && slices.Equal(recipe.Versions, withOwnDrill[kind]) {
+			continue
+		}
 		client, known := clients[kind]
 		if err != nil || !known {
-			t.Fatalf("no test for %s: %v", kind, err)
+			t.Fatalf("a version of %s has no test: %v", kind, err)
 		}
 		for _, version := range recipe.Versions {
 			name := kind + "-" + strings.ReplaceAll(version, ".", "-")
@@ -255,16 +260,16 @@ func TestFaultConnectionsAndJDBC(t *testing.T) {
 	h.newClient("postgres:17-trixie")
 	h.must(h.home, "config", "set", "JDBC_SOURCE=DATABASE_URL", "-a", "client")
 	h.must(h.home, "link", "client", "db")
-	const warning = "paas databases scale db --connections 43"
+	const warning = "paas databases scale db --connections 53"
 	contains(t, "autoscale", h.told("autoscale", "set", "worker", "--max", "4", "-a", "client"), warning)
 	contains(t, "info", h.told("databases", "info", "db"), warning)
 	h.fails("allows 10 to 64", "databases", "scale", "db", "--connections", "65")
-	if said := h.told("databases", "scale", "db", "--connections", "43"); strings.Contains(said, "pools") {
+	if said := h.told("databases", "scale", "db", "--connections", "53"); strings.Contains(said, "pools") {
 		t.Errorf("the warning stays:\n%s", said)
 	}
 	h.must(h.home, "databases", "scale", "db", "--plan", "small")
 	h.must(h.home, "databases", "upgrade", "db")
-	h.equal("the limit on another plan", h.sql("db", "show max_connections"), "43")
+	h.equal("the limit on another plan", h.sql("db", "show max_connections"), "53")
 	h.must(h.home, "databases", "scale", "db", "--connections", "0")
 	h.equal("the plan's limit", h.sql("db", "show max_connections"), "50")
 

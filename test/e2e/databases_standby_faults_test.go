@@ -3,11 +3,8 @@
 package e2e
 
 import (
-	"cmp"
 	"fmt"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -27,8 +24,7 @@ func TestFaultPostgresFailover(t *testing.T) {
 		f.awaitInSync("db")
 		within(t, command[1], w.pause("db", func() { f.must(f.home, command...) }), 5*time.Second)
 	}
-	rounds, _ := strconv.Atoi(cmp.Or(os.Getenv("PAAS_DRILL_ROUNDS"), "20"))
-	for range rounds {
+	for range drillRounds(20) {
 		m := f.awaitInSync("db")
 		within(t, fmt.Sprintf("%s lost, leader %s", m.name, f.leader().name), w.pause("db", func() { m.powerOff() }), 10*time.Second)
 		m.powerOn()
