@@ -101,27 +101,21 @@ func TestDockerOwnDockerfile(t *testing.T) {
 	}
 }
 
-func TestDockerGo(t *testing.T) {
-	for _, engine := range []Engine{EngineBuildKit, EngineClassic} {
-		t.Run(string(engine), func(t *testing.T) {
-			h := newHarness(t, func(c *Config) { c.Engine = engine })
-			files := map[string]string{"go.mod": "module example.com/hello\n\ngo 1.24\n", "main.go": goServer, "static/note.txt": "with data"}
-			res := h.must(t, files)
-			h.serves(t, res, "/", "hello from Go with data 65534")
-			began := time.Now()
-			if again := h.must(t, files); again.Image != res.Image {
-				t.Errorf("unchanged source made %v, then %v", res.Image, again.Image)
-			}
-			t.Logf("rebuild in %v", time.Since(began))
-			files["main.go"] += "// changed\n"
-			h.must(t, files)
-			stages := fixture.Docker(t, "images", "-q", stagesRepository(h.id))
-			if engine == EngineClassic && len(strings.Fields(stages)) != 2 || engine == EngineBuildKit && stages != "" {
-				t.Errorf("stages kept: %s", stages)
-			}
-			dangling(t, h)
-		})
+// TestApps in test/e2e builds a Go app with BuildKit, which keeps no images of stages.
+func TestDockerClassicBuilderKeepsOnlyTheLastStages(t *testing.T) {
+	h := newHarness(t, func(c *Config) { c.Engine = EngineClassic })
+	files := map[string]string{"go.mod": "module example.com/hello\n\ngo 1.24\n", "main.go": goServer, "static/note.txt": "with data"}
+	res := h.must(t, files)
+	h.serves(t, res, "/", "hello from Go with data 65534")
+	if again := h.must(t, files); again.Image != res.Image {
+		t.Errorf("unchanged source made %v, then %v", res.Image, again.Image)
 	}
+	files["main.go"] = "package main\n\nfunc main() {}\n" // without net/http, which would be compiled again
+	h.must(t, files)
+	if stages := fixture.Docker(t, "images", "-q", stagesRepository(h.id)); len(strings.Fields(stages)) != 2 {
+		t.Errorf("stages kept: %s", stages)
+	}
+	dangling(t, h)
 }
 
 // dangling fails when an image without a name was left by this cluster's builds:
