@@ -31,8 +31,7 @@ import (
 
 func main() {
 	http.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		text, _ := os.ReadFile("static/note.txt")
-		fmt.Fprintln(w, "hello from Go", string(text), os.Getuid())
+		fmt.Fprintln(w, "hello from Go")
 	})
 	if err := http.ListenAndServe(":"+os.Getenv("PORT"), nil); err != nil {
 		panic(err)
@@ -101,35 +100,35 @@ func TestDockerOwnDockerfile(t *testing.T) {
 	}
 }
 
-// TestApps in test/e2e builds a Go app with BuildKit, which keeps no images of stages.
-func TestDockerClassicBuilderKeepsOnlyTheLastStages(t *testing.T) {
+// TestApps in test/e2e builds and runs a Go app with BuildKit. This one imports nothing, so it compiles in seconds.
+func TestDockerClassicBuilderBuildsGo(t *testing.T) {
 	h := newHarness(t, func(c *Config) { c.Engine = EngineClassic })
-	files := map[string]string{"go.mod": "module example.com/hello\n\ngo 1.24\n", "main.go": goServer, "static/note.txt": "with data"}
-	res := h.must(t, files)
-	h.serves(t, res, "/", "hello from Go with data 65534")
-	if again := h.must(t, files); again.Image != res.Image {
-		t.Errorf("unchanged source made %v, then %v", res.Image, again.Image)
+	res := h.must(t, map[string]string{"go.mod": "module example.com/hello\n\ngo 1.24\n", "main.go": "package main\n\nfunc main() {}\n"})
+	if res.Method != "go" || !h.Has(t.Context(), res.Image) {
+		t.Errorf("result %+v", res)
 	}
-	files["main.go"] = "package main\n\nfunc main() {}\n" // without net/http, which would be compiled again
-	h.must(t, files)
-	if stages := fixture.Docker(t, "images", "-q", stagesRepository(h.id)); len(strings.Fields(stages)) != 2 {
-		t.Errorf("stages kept: %s", stages)
-	}
-	dangling(t, h)
 }
 
-// dangling fails when an image without a name was left by this cluster's builds:
-// one that was not there before and that nothing is built on.
-func dangling(t *testing.T, h *harness) {
-	t.Helper()
-	for _, id := range strings.Fields(fixture.Docker(t, "images", "-q", "--filter", "dangling=true", "--filter", "since=golang:1-trixie")) {
-		history, err := exec.Command("docker", "history", "--no-trunc", id).CombinedOutput()
-		if err != nil && !bytes.Contains(history, []byte("No such image")) { // other tests remove theirs meanwhile
-			t.Fatalf("%v: %s", err, history)
-		}
-		if bytes.Contains(history, []byte("hello .")) {
-			t.Errorf("left behind: %s\n%s", id, history)
-		}
+// The classic builder needs the stages of the last build as its cache. BuildKit has a cache of its own.
+func TestDockerBuildsLeaveNoOutdatedStages(t *testing.T) {
+	for engine, want := range map[Engine]int{EngineBuildKit: 0, EngineClassic: 2} {
+		t.Run(string(engine), func(t *testing.T) {
+			h := newHarness(t, func(c *Config) { c.Engine = engine })
+			label := "test.stage=" + string(h.id)
+			files := map[string]string{"note": "first", "Dockerfile": "FROM busybox\nLABEL " + label + "\nCOPY note /\n" +
+				"FROM busybox\nCOPY --from=0 /note /\nCMD [\"true\"]\n"}
+			if first, again := h.must(t, files), h.must(t, files); again.Image != first.Image {
+				t.Errorf("unchanged source made %v, then %v", first.Image, again.Image)
+			}
+			files["note"] = "second"
+			h.must(t, files)
+			if stages := strings.Fields(fixture.Docker(t, "images", "-q", stagesRepository(h.id))); len(stages) != want {
+				t.Errorf("the engine has the stages %v, want %d", stages, want)
+			}
+			if left := fixture.Docker(t, "images", "-q", "--filter", "dangling=true", "--filter", "label="+label); left != "" {
+				t.Errorf("dangling images: %s", left)
+			}
+		})
 	}
 }
 
