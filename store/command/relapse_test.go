@@ -65,6 +65,31 @@ func TestOnlyAReleaseOnTrialIsRolledBack(t *testing.T) {
 	r.same(relapse(103, id))
 }
 
+// A server of an older feature level restarts a trial when the newest deployment ends. Its log must replay with that result.
+func TestATrialRestartsWithTheLastRollback(t *testing.T) {
+	for level, want := range map[int]cluster.ReleaseVersion{cluster.LevelOrigins - 1: 2, cluster.LevelOrigins: 1} {
+		r, bootstrap := newReplica(t), bootstrapCommand()
+		bootstrap.Settings.FeatureLevel = level
+		r.must(bootstrap, CreateApp{By: by(1), Name: "blog"})
+		r.deploy(1, cluster.DeploymentSucceeded)
+		var ids []cluster.DeploymentID
+		for _, at := range []int{100, 105, 110} {
+			id := r.must(release(at - 1)).Deployment
+			r.end(at, id, cluster.DeploymentSucceeded)
+			ids = append(ids, id)
+		}
+		r.must(relapse(115, ids[2]), relapse(140, ids[1]))
+		if want == 2 {
+			r.same(relapse(160, ids[0]))
+		} else {
+			r.must(relapse(160, ids[0]))
+		}
+		if got := r.app("blog").Current; got != want {
+			t.Errorf("at level %d, %s serves, want %s", level, got, want)
+		}
+	}
+}
+
 // The serving release changes while the next release runs its release command. That release keeps its config, and can
 // itself be rolled back.
 func TestRelapseDuringNextReleaseCommand(t *testing.T) {
