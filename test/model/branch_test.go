@@ -10,7 +10,7 @@ import (
 
 func TestAddBranchReachesFollowersThatAreBehind(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newModel(t)
+		m := newModel(t, threeServers)
 		leader, app := m.leader(), m.names[0]
 		leader.Server.Audit(t.Context(), "git.lost", app, "", "the followers do not know yet that this is committed")
 		if err := leader.AddBranch(app, "topic"); err != nil {

@@ -15,7 +15,7 @@ import (
 func TestADataRollbackSurvivesALeaderChangeBetweenItsSteps(t *testing.T) {
 	for entries, last := 0, 0; entries <= last; entries += 3 {
 		servertest.RunInBubble(t, fmt.Sprint(entries), func(t *testing.T) {
-			m := newMigrated(t, "ok")
+			m := newMigrated(t, threeServers, "ok")
 			m.takeStarted()
 			undo, err := m.swapData("blog", api.DataRollback{}, entries)
 			if m.must(err, m.wantContent("db", m.good)); entries == 0 {

@@ -25,8 +25,8 @@ type migrated struct {
 	good, bad string
 }
 
-func newMigrated(t *testing.T, command string) migrated {
-	m := migrated{model: newModel(t)}
+func newMigrated(t *testing.T, servers int, command string) migrated {
+	m := migrated{model: newModel(t, servers)}
 	var err error
 	if m.good, m.bad, err = m.migrate("blog", "db", command); (err == nil) != (command == "ok") {
 		t.Fatalf("the deployment returns %v", err)
@@ -80,7 +80,7 @@ func (m migrated) disk() *servertest.StubDisk {
 
 func TestADataRollbackTakesBackAFailedMigrationAcrossRenames(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newMigrated(t, "exit 1")
+		m := newMigrated(t, threeServers, "exit 1")
 		m.must(m.rename("blog", 0), m.rename("db", 0))
 		app, db := m.names[0], m.state().CurrentName("db")
 		undo, err := m.swapData(app, api.DataRollback{}, 0)
@@ -93,7 +93,7 @@ func TestADataRollbackTakesBackAFailedMigrationAcrossRenames(t *testing.T) {
 
 func TestADataRollbackAfterAPlainOneFindsTheMigration(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newMigrated(t, "ok")
+		m := newMigrated(t, oneServer, "ok")
 		m.must(m.set("blog", "COLOR", "red"), servertest.ErrorOf(m.client().Rollback(m.ctx(), "blog", api.Rollback{To: 3})), m.settle())
 		m.must(servertest.ErrorOf(m.swapData("blog", api.DataRollback{}, 0)), m.wantContent("db", m.good))
 		p, err := m.client().Preview(m.ctx(), "blog", api.PreviewRequest{Rollback: &api.Rollback{}})
@@ -105,7 +105,7 @@ func TestADataRollbackAfterAPlainOneFindsTheMigration(t *testing.T) {
 
 func TestADataRollbackThatCannotRestoreStopsNothing(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newMigrated(t, "ok")
+		m := newMigrated(t, oneServer, "ok")
 		disk := m.disk()
 		disk.With(func() { disk.Full = true })
 		m.takeStarted()
@@ -117,7 +117,7 @@ func TestADataRollbackThatCannotRestoreStopsNothing(t *testing.T) {
 
 func TestADataRollbackIsRevertedIfTheAppDoesNotStart(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newMigrated(t, "ok")
+		m := newMigrated(t, oneServer, "ok")
 		m.crash("blog v4")
 		m.wantFailure(m.begin(), "was reverted")
 		m.must(servertest.ErrorOf(m.swapData("blog", api.DataRollback{}, 0)), m.wantContent("db", m.good))
@@ -126,7 +126,7 @@ func TestADataRollbackIsRevertedIfTheAppDoesNotStart(t *testing.T) {
 
 func TestChangesWaitForADataRollbackUntilItIsCancelled(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newMigrated(t, "ok")
+		m := newMigrated(t, oneServer, "ok")
 		disk, h := m.disk(), m.leader()
 		disk.With(func() { disk.Hang = true })
 		id := m.begin()
@@ -144,7 +144,7 @@ func TestChangesWaitForADataRollbackUntilItIsCancelled(t *testing.T) {
 
 func TestADataRollbackIsRefusedBeforeAnyChange(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newMigrated(t, "ok")
+		m := newMigrated(t, oneServer, "ok")
 		h := m.leader()
 		_, step, err := m.confirmData("blog", api.DataRollback{})
 		m.must(err)
@@ -176,7 +176,7 @@ func TestADataRollbackIsRefusedBeforeAnyChange(t *testing.T) {
 
 func TestADataRollbackOfAProtectedServiceNeedsAnOperatorAndOutlastsAnApply(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := migrated{model: newModel(t)}
+		m := migrated{model: newModel(t, oneServer)}
 		h, services := m.leader(), modelServices(0, 1)
 		services[0] = strings.Replace(services[0], "ports:", "x-paas: {release: [ok]}, ports:", 1)
 		v, err := m.mounted("shop-db")
@@ -196,7 +196,7 @@ func TestADataRollbackOfAProtectedServiceNeedsAnOperatorAndOutlastsAnApply(t *te
 
 func TestADataRollbackStaysOnceWebHasServed(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := migrated{model: newModel(t)}
+		m := migrated{model: newModel(t, oneServer)}
 		deploy := func(text string) error {
 			return m.build("blog", api.DeploySource{Archive: servertest.SourceArchive(t, servertest.Procfile(text))})
 		}
@@ -214,7 +214,7 @@ func TestADataRollbackStaysOnceWebHasServed(t *testing.T) {
 
 func TestARevertedUndoOfADataRollbackNamesItsVolumeAndCanBeRetried(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newMigrated(t, "ok")
+		m := newMigrated(t, oneServer, "ok")
 		undo, err := m.swapData("blog", api.DataRollback{}, 0)
 		m.must(err)
 		m.crash("blog v5")
@@ -225,7 +225,7 @@ func TestARevertedUndoOfADataRollbackNamesItsVolumeAndCanBeRetried(t *testing.T)
 
 func TestADataRollbackLosesNoUnconfirmedMigrationOfAnotherApp(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newMigrated(t, "ok")
+		m := newMigrated(t, oneServer, "ok")
 		migrate := func(command string) error {
 			return m.build("staging", api.DeploySource{Archive: servertest.SourceArchive(t, servertest.Procfile("web: ok\nrelease: "+command+"\n"))})
 		}
@@ -253,7 +253,7 @@ func TestADataRollbackLosesNoUnconfirmedMigrationOfAnotherApp(t *testing.T) {
 
 func TestADataRollbackStopsOneOffCommands(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newMigrated(t, "ok")
+		m := newMigrated(t, threeServers, "ok")
 		c, hang, attached := m.client(), []string{"hang"}, make(chan error, 1)
 		m.must(servertest.ErrorOf(c.StartRun(m.ctx(), "blog", api.StartRun{Command: hang})))
 		go func() {
@@ -278,7 +278,7 @@ func (m migrated) wantWarning(in api.DataRollback, text string) {
 
 func TestADataRollbackIsUndoneOnlyWithAVersion(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newMigrated(t, "ok")
+		m := newMigrated(t, oneServer, "ok")
 		undo, err := m.swapData("blog", api.DataRollback{}, 0)
 		m.must(err)
 		m.wantError(servertest.ErrorOf(m.swapData("blog", api.DataRollback{}, 0)), "an undo needs a version")
@@ -292,7 +292,7 @@ func TestADataRollbackIsUndoneOnlyWithAVersion(t *testing.T) {
 
 func TestADataRollbackSwapsTwoDatabasesTogether(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := migrated{model: newModel(t)}
+		m := migrated{model: newModel(t, threeServers)}
 		m.must(servertest.ErrorOf(m.client().Link(m.ctx(), "blog", api.CreateLink{To: "shop-db", Variable: "SHOP_URL"})), m.settle())
 		v, older, _, err := m.backUpAndDamage("shop-db")
 		m.must(err)
@@ -310,7 +310,7 @@ func TestADataRollbackSwapsTwoDatabasesTogether(t *testing.T) {
 
 func TestADataRollbackLeavesADatabaseThatWasNotUsedYet(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := migrated{model: newModel(t)}
+		m := migrated{model: newModel(t, oneServer)}
 		m.must(m.linkTo("blog", "shop-db"), m.settle())
 		_, _, err := m.migrate("blog", "shop-db", "ok")
 		m.must(err, servertest.ErrorOf(m.client().Link(m.ctx(), "blog", api.CreateLink{To: "db", Variable: "LATER_URL"})), m.settle())
@@ -323,7 +323,7 @@ func TestADataRollbackLeavesADatabaseThatWasNotUsedYet(t *testing.T) {
 
 func TestADataRollbackHidesAndProtectsOtherLinkedApps(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newMigrated(t, "ok")
+		m := newMigrated(t, oneServer, "ok")
 		h, in := m.leader(), api.PreviewRequest{DataRollback: &api.DataRollback{}}
 		m.must(servertest.ErrorOf(h.Client.Link(m.ctx(), "shop-web", api.CreateLink{To: "db", Variable: "BLOG_URL"})), m.settle())
 		developer := h.As(h.AgentToken(h.Client, "", "blog", "db"))

@@ -22,8 +22,8 @@ type volumeShop struct{ migrated }
 // contents maps the names of the project's attached volumes to their data.
 type contents map[cluster.VolumeName]string
 
-func newVolumeShop(t *testing.T) volumeShop {
-	m := volumeShop{migrated{model: newModel(t)}}
+func newVolumeShop(t *testing.T, servers int) volumeShop {
+	m := volumeShop{migrated{model: newModel(t, servers)}}
 	m.applyWeb(`image: "web:1.0.0", x-paas: {updates: patch}, depends_on: [db, store]`)
 	return m
 }
@@ -97,7 +97,7 @@ func (m volumeShop) wantBrokenBy(want cluster.ReleaseVersion) {
 
 func TestADataRollbackSwapsAllVolumesOfAnUpdateAcrossLeaderChanges(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newVolumeShop(t)
+		m := newVolumeShop(t, threeServers)
 		for entries, last := 0, 0; entries <= last; entries += 8 {
 			older, newer := m.updateTo(2 + entries)
 			undo := m.swap(api.DataRollback{}, entries)
@@ -112,7 +112,7 @@ func TestADataRollbackSwapsAllVolumesOfAnUpdateAcrossLeaderChanges(t *testing.T)
 
 func TestADataRollbackTakesOnlyNamedVolumesAndIsUndoneAfterAMove(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newVolumeShop(t)
+		m := newVolumeShop(t, threeServers)
 		older, newer := m.updateTo(2)
 		m.wantError(servertest.ErrorOf(m.swapData("shop-web", api.DataRollback{Volumes: []string{"none"}}, 0)), "no restore point of a volume")
 		undo := m.swap(api.DataRollback{Volumes: []string{"data", "shop-store/rows"}}, 0)
@@ -133,7 +133,7 @@ func TestADataRollbackTakesOnlyNamedVolumesAndIsUndoneAfterAMove(t *testing.T) {
 
 func TestADataRollbackOfVolumesIsRevertedAndLeavesNoSchedule(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newVolumeShop(t)
+		m := newVolumeShop(t, oneServer)
 		m.must(servertest.ErrorOf(m.client().BackUp(m.ctx(), "shop-web", "data", api.BackUp{Action: api.BackUpOn}, nil)))
 		_, newer := m.updateTo(2)
 		m.crashNextRelease("shop-web")
@@ -147,7 +147,7 @@ func TestADataRollbackOfVolumesIsRevertedAndLeavesNoSchedule(t *testing.T) {
 
 func TestADataRollbackNeverTakesAStaleBackupOfAVolume(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newVolumeShop(t)
+		m := newVolumeShop(t, oneServer)
 		older, newer := m.updateTo(2)
 		m.eachVolume(func(v *cluster.Volume) string {
 			if v.App != "shop-db" {
@@ -172,7 +172,7 @@ func TestADataRollbackNeverTakesAStaleBackupOfAVolume(t *testing.T) {
 
 func TestADataRollbackIsAdvisedOnlyIfAnUpdateHasBrokenTheApp(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newVolumeShop(t)
+		m := newVolumeShop(t, oneServer)
 		current := m.state().LookupApp("shop-web").Current
 		restart := func(crashing string) {
 			m.must(servertest.ErrorOf(m.client().Stop(m.ctx(), "shop-web", api.Stop{})))
@@ -200,7 +200,7 @@ func TestADataRollbackIsAdvisedOnlyIfAnUpdateHasBrokenTheApp(t *testing.T) {
 
 func TestADataRollbackTakesBackAMigrationServiceUntilTheNextApply(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newVolumeShop(t)
+		m := newVolumeShop(t, oneServer)
 		apply := func(code, runs int) {
 			t.Helper()
 			m.applyWeb(fmt.Sprintf(`image: "web:%d", depends_on: {db: {condition: service_started}, migrate: {condition: service_completed_successfully}}`, code),
@@ -231,7 +231,7 @@ func TestADataRollbackTakesBackAMigrationServiceUntilTheNextApply(t *testing.T) 
 
 func TestADataRollbackTakesBackAnImageThatAUserHasChanged(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newVolumeShop(t)
+		m := newVolumeShop(t, oneServer)
 		m.must(servertest.ErrorOf(m.client().BackUp(m.ctx(), "shop-web", "data", api.BackUp{Action: api.BackUpOn}, nil)))
 		for _, change := range []func(){
 			func() { m.applyWeb(`image: "web:7", depends_on: [db]`) },
@@ -256,7 +256,7 @@ func TestADataRollbackTakesBackAnImageThatAUserHasChanged(t *testing.T) {
 
 func TestADataRollbackRefusesABackupThatIsOlderThanItsPoint(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newVolumeShop(t)
+		m := newVolumeShop(t, oneServer)
 		m.updateTo(2)
 		m.updateTo(4)
 		id := m.state().ArchiveOf("shop-web", "data").ID
@@ -274,7 +274,7 @@ func TestADataRollbackRefusesABackupThatIsOlderThanItsPoint(t *testing.T) {
 
 func TestThinningKeepsThePointsOfUpdatesMigrationsAndManualBackups(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newVolumeShop(t)
+		m := newVolumeShop(t, oneServer)
 		backUp := func(action string) {
 			m.must(servertest.ErrorOf(m.client().BackUp(m.ctx(), "shop-store", "rows", api.BackUp{Action: action}, nil)))
 			servertest.PassTime(time.Minute)
@@ -298,7 +298,7 @@ func TestThinningKeepsThePointsOfUpdatesMigrationsAndManualBackups(t *testing.T)
 
 func TestServicesWithOneImageShareThePointFromBeforeItsMigration(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newVolumeShop(t)
+		m := newVolumeShop(t, oneServer)
 		m.must(servertest.ErrorOf(m.client().BackUp(m.ctx(), "shop-web", "files", api.BackUp{Action: api.BackUpOn}, nil)))
 		older, newer := m.eachVolume(m.write), contents{}
 		for _, app := range []cluster.AppName{"shop-web", "shop-worker"} {
@@ -312,7 +312,7 @@ func TestServicesWithOneImageShareThePointFromBeforeItsMigration(t *testing.T) {
 
 func TestADataRollbackAndItsUndoNeedDiskSpaceForTheirCopies(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newVolumeShop(t)
+		m := newVolumeShop(t, threeServers)
 		preview := func(freeBytes int, in api.DataRollback) error {
 			m.leader().LeaveFree(int64(freeBytes))
 			defer m.leader().LeaveFree(1 << 40)

@@ -13,10 +13,17 @@ import (
 	"paas/server/servertest"
 )
 
-// newModel returns 3 servers with the apps blog and staging, the database db, and the project shop. It is for tests that
+// Three servers take several times as long as one, so they are for tests of leader changes and moves.
+const oneServer, threeServers = 1, 3
+
+// newModel returns a cluster with the apps blog and staging, the database db, and the project shop. It is for tests that
 // use the model's helpers in a sequence of their own.
-func newModel(t *testing.T) *model {
-	m := startModel(t, modelCluster{servers: 3})
+func newModel(t *testing.T, servers int) *model {
+	size := modelCluster{servers: servers}
+	if servers == oneServer {
+		size.memoryBytes = roomyNode
+	}
+	m := startModel(t, size)
 	if err := errors.Join(m.create("blog"), m.create("staging"), m.link("blog", 0), m.apply(0, 0), m.settle(), m.createUsers("db"),
 		m.scheduleBackups("blog", 1), m.scheduleBackups("shop-web", 1)); err != nil {
 		t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 
 func TestARestoreDoesNotRunASeedAgain(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newModel(t)
+		m := newModel(t, threeServers)
 		seed := `seed: {image: "seed:1", command: crash 0, volumes: ["data:/data"]}`
 		if err := m.applyServices(append(modelServices(0, 0), seed), m.confirm); err != nil {
 			t.Fatal(err)

@@ -4,11 +4,13 @@ package model
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
 
 	"paas/api"
+	"paas/api/mesh"
 	"paas/cluster"
 	"paas/server/servertest"
 )
@@ -46,10 +48,17 @@ func (m *model) rollbackTo(app cluster.AppName, n int) api.Rollback {
 
 func (m *model) rollBack(app cluster.AppName, n int) error {
 	in := m.rollbackTo(app, n)
-	if in.SkipReleaseCommand = !in.Again && n%5 == 4; in.SkipReleaseCommand {
-		m.title += " without its release command"
+	if in.SkipReleaseCommand = !in.Again && n%5 == 4; !in.SkipReleaseCommand {
+		return m.rollBackWith(app, in, decline)
 	}
-	return m.rollBackWith(app, in, decline)
+	m.title += " without its release command"
+	err := m.rollBackWith(app, in, decline)
+	m.programs.With(func() {
+		if slices.ContainsFunc(m.programs.Migrated, func(a mesh.Assignment) bool { return a.App == app && a.Type == cluster.ProcessRelease }) {
+			err = errors.New("the release command has run")
+		}
+	})
+	return err
 }
 
 func (m *model) rollBackAndConfirm(app cluster.AppName, n int) error {

@@ -51,6 +51,8 @@ func appScenarios() map[string]string {
 		"previews tell whether there is downtime": `
 			restart; detach the volume; restart; set a variable; set a variable; set a variable @ 1; roll back; deploy;
 			link; promote; deploy in a task; retry with a variable; roll back @ 1`,
+		"a rollback can skip the release command": `
+			apply @shop/web release; set a variable; roll back @ 24`,
 		"paths and ports follow their apps": `
 			staging's owner: add a path @shop/web!; add a path; add a path @shop/store!; open a port @blog;
 			open a port @ 1; rename; close a port; apply @shop/web 1; roll back; remove a path @ 1; destroy and recreate`,

@@ -17,7 +17,7 @@ import (
 // withUpdates runs a test on the model's cluster, whose service shop-web runs web:1.0.0 with the policy patch.
 func withUpdates(t *testing.T, test func(m *model, registry *servertest.StubRegistry, must func(error))) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := newModel(t)
+		m := newModel(t, oneServer)
 		must := func(err error) {
 			t.Helper()
 			if err = errors.Join(err, m.settle()); err != nil {

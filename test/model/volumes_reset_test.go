@@ -19,7 +19,7 @@ func (m *model) announcesLostWrites(v *cluster.Volume) bool {
 
 func TestLostWritesAreAnnouncedAfterARecovery(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := migrated{model: newModel(t)}
+		m := migrated{model: newModel(t, threeServers)}
 		m.must(m.recoverFromBucket("", 0))
 		servertest.PassTime(time.Minute)
 		for v := range m.recoverableData() {
@@ -32,7 +32,7 @@ func TestLostWritesAreAnnouncedAfterARecovery(t *testing.T) {
 
 func TestLostWritesAreAnnouncedAfterADiskSnapshotButNotAfterAnOutage(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
-		m := migrated{model: newModel(t)}
+		m := migrated{model: newModel(t, threeServers)}
 		v, err := m.mounted("shop-store")
 		m.must(err)
 		snapshot, disk := time.Now(), m.diskOf(v)
