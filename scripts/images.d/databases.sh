@@ -124,9 +124,11 @@ if [ ! -e /var/lib/mysql/mysql ]; then
 fi
 exec "$@"
 S
-  build mysql:8.4 <<'D'
+  # Oracle Linux has the former names of time zones in its package tzdata.
+  build mysql:8.4 <<D
 FROM debian:trixie-slim
-RUN useradd --uid 999 mysql && install -d -o mysql -g mysql -m 1777 /var/lib/mysql /run/mysqld \
+RUN $(apt_install tzdata-legacy)
+RUN useradd --uid 999 mysql && install -d -o mysql -g mysql -m 1777 /var/lib/mysql /run/mysqld \\
  && cd /usr/bin && rm -f flock setpriv renice cmp diff perl
 COPY local /usr/local
 COPY root /

@@ -64,7 +64,12 @@ func (b *kindBed) login(db string) string {
 	return "USER=" + user + " PASSWORD=" + b.password(db) + "; " + b.logIn + " &>/dev/null && echo works || echo rejected"
 }
 
-func TestFaultMySQLLife(t *testing.T)    { newMySQLBed(t).life() }
+func TestFaultMySQLLife(t *testing.T) {
+	b := newMySQLBed(t)
+	b.life()
+	b.checkSQLFeatures("mysql", "restored", "50")
+}
+
 func TestFaultMongoDBLife(t *testing.T)  { newMongoDBBed(t, "8.0").life() }
 func TestFaultMongoDB7Life(t *testing.T) { newMongoDBBed(t, "7.0").life() }
 

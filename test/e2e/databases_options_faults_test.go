@@ -59,7 +59,8 @@ func (h *host) checkSQLFeatures(kind, name, connections string) {
 		h.sqlIn(name, remote+"/app?options=-ctimezone%3DEurope/Kiev", "select")
 		return
 	}
-	contains(h.t, "TLS", h.must(h.home, "databases", "console", name, "--", "-h127.0.0.1", "-p"+password, "--ssl", "-Ne",
+	requireTLS := map[string]string{"mariadb": "--ssl", "mysql": "--ssl-mode=REQUIRED"}[kind]
+	contains(h.t, "TLS", h.must(h.home, "databases", "console", name, "--", "-h127.0.0.1", "-p"+password, requireTLS, "-Ne",
 		"create database app_mine; show status like 'ssl_version'"), "TLSv1")
 	h.equal("the limit", h.mariaSQL(name, "select @@max_connections"), connections)
 	h.equal("time zones", h.mariaSQL(name, `select count(convert_tz('2026-01-01', 'UTC', z))
