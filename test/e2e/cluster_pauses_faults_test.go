@@ -27,7 +27,7 @@ const (
 func TestFaultClusterPauses(t *testing.T) {
 	f := newFleet(t, plan{servers: 3, agents: 1})
 	f.deployProbe("shop", 3)
-	f.pausingServers(f.through(f.members[3]), drillTime(time.Minute), drillTime(3*time.Minute))
+	f.pausingServers(f.through(f.members[3]), time.Minute, drillTime(3*time.Minute)) // the servers adapt at their own pace
 	f.healthy("shop", 3, 30*time.Second)
 	f.exports(10 * time.Second)
 }
