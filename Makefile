@@ -14,7 +14,8 @@ FEWER_GCS = env GOGC=400 GOMEMLIMIT=1GiB
 AT_ONCE := $(shell expr $(CPUS) + 1)
 
 # Properties get the same cases in every run, so that only a change can break them. "make nightly" tries new ones.
-GO_TEST = env GOGC=400 RAPID_SEED=1 RAPID_CHECKS=400 go test -p $(AT_ONCE)
+CASES = 400
+GO_TEST = env GOGC=400 RAPID_SEED=1 RAPID_CHECKS=$(CASES) go test -p $(AT_ONCE)
 
 BINARY = bin/paas
 build: ## bin/paas: all of paas on Linux, the client elsewhere

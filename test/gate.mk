@@ -9,8 +9,10 @@ gate-checks: check provider
 	"$$(scripts/host actionlint)"
 
 # The browser does not run beside Docker's tests, whose new interfaces can abort its requests.
+# The race detector gets fewer cases of the properties, because "make test" has checked all of them.
 gate-tests:
-	MAKEFLAGS=--no-print-directory $(MAKE) -j1 slow race RACE='./store ./router/...'
+	MAKEFLAGS=--no-print-directory $(MAKE) -j1 slow
+	MAKEFLAGS=--no-print-directory $(MAKE) -j1 race RACE='./store ./router/...' CASES=40
 	MAKEFLAGS=--no-print-directory $(MAKE) -j2 dashboard-test simulate SEEDS=1-2
 	MAKEFLAGS=--no-print-directory $(MAKE) -j1 docker-test e2e SKIP='$(NIGHTLY_E2E)'
 
