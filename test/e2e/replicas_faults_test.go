@@ -3,6 +3,8 @@
 package e2e
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -60,28 +62,26 @@ func TestFaultCrashLoop(t *testing.T) {
 	}
 }
 
-// starts collects the start times of a process type's containers, of which one
-// after the other runs.
+// starts returns the first n start times of a process type's containers, which may begin up to a minute earlier. It follows
+// Docker's events, because polling would itself slow the neighbour down.
 func (h *host) starts(app, process string, n int, within time.Duration) (all []time.Time) {
 	h.t.Helper()
-	owner := h.cluster()
-	h.await(fmt.Sprintf("%d starts of %s", n, process), within, func() string {
-		out, _, _ := h.run(h.home, "", "docker", "ps", "-aq", "--filter", "label=paas.app="+app, "--filter", "label=paas.cluster="+owner)
-		for _, id := range strings.Fields(out) {
-			said, _, _ := h.run(h.home, "", "docker", "inspect", "--format", "{{json .Config.Env}} {{.State.StartedAt}}", id)
-			if !strings.Contains(said, "PAAS_INSTANCE="+process+".1") {
-				continue
-			}
-			at, err := time.Parse(time.RFC3339Nano, said[strings.LastIndex(said, " ")+1:len(said)-1])
-			if err == nil && at.Year() > 1 && (len(all) == 0 || at.After(all[len(all)-1])) {
-				all = append(all, at)
-			}
+	ctx, cancel := context.WithTimeout(h.t.Context(), within*patience)
+	defer cancel()
+	cmd := h.command(ctx, "docker", "events", "--since", "1m", "--format", "{{.TimeNano}}", "--filter", "event=start",
+		"--filter", "label=paas.cluster="+h.cluster(), "--filter", "label=paas.app="+app, "--filter", "label=paas.process="+process)
+	events, err := cmd.StdoutPipe()
+	if err = errors.Join(err, cmd.Start()); err != nil {
+		h.t.Fatal(err)
+	}
+	defer func() { cancel(); _ = cmd.Wait() }() // it only ends by being killed
+	for len(all) < n {
+		var nanos int64
+		if _, err := fmt.Fscan(events, &nanos); err != nil {
+			h.t.Fatalf("%s started only at %v: %v", process, all, err)
 		}
-		if len(all) < n {
-			return fmt.Sprint(all)
-		}
-		return ""
-	})
+		all = append(all, time.Unix(0, nanos))
+	}
 	return all
 }
 
