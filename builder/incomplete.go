@@ -25,9 +25,10 @@ import (
 // incompleteManifest returns the digest of an image's manifest for arch if the engine lacks some of its layers, or else
 // "". An empty arch is the engine's own. See "Incomplete pulls" in DESIGN.md.
 func (e *engine) incompleteManifest(ctx context.Context, image detect.ImageFacts, arch string) (manifest string, err error) {
-	if arch = cmp.Or(arch, runtime.GOARCH); image.Arch == arch || !e.containerd.Load() {
+	if !e.containerd.Load() {
 		return "", nil
 	}
+	arch = cmp.Or(arch, runtime.GOARCH)
 	in, err := e.client().ImageInspect(ctx, image.ID, client.ImageInspectWithManifests(true))
 	if err != nil {
 		return "", unreachable("inspect image "+image.ID, err)
@@ -38,8 +39,10 @@ func (e *engine) incompleteManifest(ctx context.Context, image detect.ImageFacts
 		case m.Available && m.ImageData.Platform.Architecture == arch:
 			return "", nil
 		case m.Available:
-		case m.ImageData.Platform.Architecture == arch, image.Arch == "" && manifest == "":
+		case m.ImageData.Platform.Architecture == arch:
 			manifest = m.ID
+		case manifest == "" && (image.Arch == "" || image.Arch == m.ImageData.Platform.Architecture):
+			manifest = m.ID // the image may have no manifest for arch
 		}
 	}
 	return manifest, nil
