@@ -57,10 +57,10 @@ func TestCheckReplica(t *testing.T) {
 		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/%zz"}, address, "cannot request /%zz", cluster.ProtocolHTTP1},
 		{cluster.Check{Kind: cluster.CheckTCP}, h2c, "", cluster.ProtocolH2C},
 		{cluster.Check{Kind: cluster.CheckTCP}, dead, "port " + deadPort + " refuses connections", cluster.ProtocolH2C},
-		{cluster.Check{Kind: cluster.CheckTCP}, address, "port " + port + ` does not support HTTP/2 without TLS: serve h2c on it, or remove protocol = "h2c" from paas.toml`, cluster.ProtocolH2C},
+		{cluster.Check{Kind: cluster.CheckTCP}, address, "port " + port + ` does not support HTTP/2 without TLS: serve h2c on it, or remove the setting protocol from paas.toml or from the service's x-paas`, cluster.ProtocolH2C},
 		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/ok"}, h2c, "", cluster.ProtocolH2C},
 		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/down"}, h2c, "GET /down returned 503", cluster.ProtocolH2C},
-		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/ok"}, address, "port " + port + ` does not support HTTP/2 without TLS: serve h2c on it, or remove protocol = "h2c" from paas.toml`, cluster.ProtocolH2C},
+		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/ok"}, address, "port " + port + ` does not support HTTP/2 without TLS: serve h2c on it, or remove the setting protocol from paas.toml or from the service's x-paas`, cluster.ProtocolH2C},
 	} {
 		limit := await.Timeout
 		if c.check.Path == "/slow" {

@@ -103,8 +103,8 @@ func checkH2C(ctx context.Context, address string) error {
 	}
 	if err != nil || head[3] != h2Settings {
 		_, port, _ := net.SplitHostPort(address)
-		return fmt.Errorf("port %s does not support HTTP/2 without TLS: serve h2c on it, or remove protocol = "+
-			"\"h2c\" from paas.toml", port)
+		return fmt.Errorf("port %s does not support HTTP/2 without TLS: serve h2c on it, or remove the setting protocol "+
+			"from paas.toml or from the service's x-paas", port)
 	}
 	_, _ = io.WriteString(conn, h2GoAway) // the check has already succeeded
 	return nil
