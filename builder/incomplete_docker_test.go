@@ -4,7 +4,9 @@ package builder
 
 import (
 	"compress/gzip"
+	"encoding/json"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -45,6 +47,27 @@ func (p *puller) from(ref string) string {
 	return fixture.Dir(p.t, map[string]string{"Dockerfile": "FROM " + ref + "\nCOPY Dockerfile /\n"})
 }
 
+// requireAllLayers asks Docker, and not the code under test, whether it has the layers of the image ref.
+func requireAllLayers(t *testing.T, ref string) {
+	t.Helper()
+	archive := filepath.Join(t.TempDir(), "image.tar")
+	fixture.Docker(t, "save", "--output", archive, ref)
+	files, err := exec.Command("tar", "-tf", archive).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var images []struct{ Layers []string }
+	text, err := exec.Command("tar", "-xOf", archive, "manifest.json").Output()
+	if err != nil || json.Unmarshal(text, &images) != nil || len(images) != 1 || len(images[0].Layers) == 0 {
+		t.Fatalf("Docker exports %s with the manifest %q: %v", ref, text, err)
+	}
+	for _, layer := range images[0].Layers {
+		if !strings.Contains(string(files), layer) {
+			t.Fatalf("Docker lacks %s of %s", layer, ref)
+		}
+	}
+}
+
 func TestDockerIncompletePullIsDeployedForEachArchitecture(t *testing.T) {
 	p := newContainerdPuller(t)
 	both := []string{runtime.GOARCH, "riscv64"}
@@ -83,7 +106,8 @@ func TestDockerIncompleteImageWithoutAnIndexIsRepairedOnlyWithItsLogin(t *testin
 	if err != nil {
 		t.Fatal(err)
 	} else if manifest == "" {
-		return // Docker 29.9 or later
+		requireAllLayers(t, ref) // Docker 29.9 and later skip none, so there is nothing to repair
+		return
 	}
 	anonymous := &job{b: p.Builder, out: newOutput(nil, 0, strings.NewReplacer())}
 	if _, err := anonymous.completePull(t.Context(), ref, "", image); err == nil || !strings.Contains(err.Error(), "Docker skipped") {
@@ -92,4 +116,5 @@ func TestDockerIncompleteImageWithoutAnIndexIsRepairedOnlyWithItsLogin(t *testin
 	single := repositoryName(ref) + "@" + manifest
 	t.Cleanup(func() { _ = exec.Command("docker", "rmi", single).Run() })
 	p.succeeds(Request{App: "blog", Image: single, Logins: p.login()})
+	requireAllLayers(t, ref)
 }
