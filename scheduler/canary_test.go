@@ -230,3 +230,27 @@ func TestCanariesEnd(t *testing.T) {
 		}
 	})
 }
+
+// Two quick restarts leave two outdated replicas in the canary's only slot. One of them makes room for the next, even if
+// the app has just been scaled up and lacks replicas.
+func TestCanaryThatIsRestartedTwiceKeepsOneReplica(t *testing.T) {
+	s := newSim(t)
+	s.node("n1", "a")
+	s.app("blog", formation{"web": 1})
+	s.deploy("blog", fine, "web")
+	s.settle()
+	s.canary(fine, 3, "web")
+	s.elapse(400*time.Millisecond, 100*time.Millisecond)
+	s.restart("blog", "web")
+	s.elapse(400*time.Millisecond, 100*time.Millisecond)
+	s.scale("blog", "web", 8)
+	s.restart("blog", "web")
+	for range 50 {
+		s.tick(100 * time.Millisecond)
+		if !slices.ContainsFunc(slices.Collect(s.state.AllocationsOf("blog")), func(a *cluster.Allocation) bool {
+			return a.Release == 2 && s.asked(a)
+		}) {
+			t.Fatalf("no replica of the canary can get requests\n%s", s.dump())
+		}
+	}
+}

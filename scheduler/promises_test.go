@@ -109,11 +109,14 @@ func (s *sim) reported(id cluster.AllocationID) int {
 	return sum
 }
 
-// hasServingSuccessor reports whether a restart has already replaced a. During a canary, both releases have replicas in a
-// slot, so such a replica is no part of the quantity.
-func (s *sim) hasServingSuccessor(a *cluster.Allocation) bool {
-	return slices.ContainsFunc(slices.Collect(s.state.AllocationsOf(a.App)), func(b *cluster.Allocation) bool {
-		return b.Instance() == a.Instance() && b.Release == a.Release && b.Generation > a.Generation && s.serving(b)
+// protected reports whether a counts among the replicas in a condition whose number a plan must keep. During a canary,
+// both releases have replicas in a slot, so one whose successor after a restart is in that condition too does not count.
+func (s *sim) protected(app *cluster.App, a *cluster.Allocation, condition func(*cluster.Allocation) bool) bool {
+	if !condition(a) || s.bars(a) {
+		return false
+	}
+	return app.Canary == nil || !slices.ContainsFunc(slices.Collect(s.state.AllocationsOf(a.App)), func(b *cluster.Allocation) bool {
+		return b.Instance() == a.Instance() && b.Release == a.Release && b.Generation > a.Generation && condition(b)
 	})
 }
 
@@ -128,7 +131,7 @@ func (s *sim) checkMinimum(p *cluster.Plan, gone leaving) {
 			if !s.serving(a) {
 				continue
 			}
-			if !s.bars(a) && (app.Canary == nil || !s.hasServingSuccessor(a)) {
+			if s.protected(app, a, s.serving) {
 				before[a.Type]++
 			}
 			if !gone[a.ID] {
@@ -153,7 +156,7 @@ func (s *sim) checkLeast(p *cluster.Plan, gone leaving) {
 		}
 		before, after := map[cluster.ProcessType]int{}, map[cluster.ProcessType]int{}
 		for a := range s.state.AllocationsOf(app.Name) {
-			if s.lasts(a) && !s.bars(a) {
+			if s.protected(app, a, s.lasts) {
 				before[a.Type]++
 			}
 			if s.asked(a) && !gone[a.ID] {
