@@ -31,6 +31,9 @@ func newLocalStorage(d *statedir.Dir, log *slog.Logger) *localStorage {
 	return &localStorage{dir: newWriteBackDir(d, log), held: map[string]chan struct{}{}}
 }
 
+// String names the storage in certmagic's log. Without it, the logger would read held without the mutex.
+func (*localStorage) String() string { return "local" }
+
 func (s *localStorage) Lock(ctx context.Context, name string) error {
 	for {
 		s.mu.Lock()

@@ -22,3 +22,14 @@ func TestFailedTriesAreNotRepeated(t *testing.T) {
 		t.Errorf("said %q of something else", &said)
 	}
 }
+
+// certmagic logs its storage with zap.Any. Printing a map while another goroutine takes a lock would end the process.
+func TestStoragesAreLoggedByName(t *testing.T) {
+	for name, s := range map[string]any{"local": &localStorage{}, "cluster": &storage{}} {
+		var out bytes.Buffer
+		zap.New(zapCore{handler: slog.NewTextHandler(&out, nil)}).With(zap.Any("storage", s)).Error("unable to release lock")
+		if !strings.HasSuffix(out.String(), " storage="+name+"\n") {
+			t.Errorf("the %s storage is logged as %s", name, &out)
+		}
+	}
+}

@@ -45,6 +45,9 @@ func newStorage(local *localStorage, remote Remote, node cluster.NodeID, log *sl
 	return &storage{local: local, remote: remote, node: node, log: log, leases: map[string]*lease{}}
 }
 
+// String names the storage in certmagic's log. Without it, the logger would read leases without the mutex.
+func (*storage) String() string { return "cluster" }
+
 // Store writes to the servers, then to disk.
 func (s *storage) Store(ctx context.Context, key string, value []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, remoteTimeout)
