@@ -19,7 +19,7 @@ var (
 	migrationRE = cluster.Pattern(`(?i)\bmigrat(e|ions?)\b|db:prepare|db[ :]push|db upgrade|alembic upgrade`)
 	// databaseStepRE matches the commands that are certain to need the database.
 	databaseStepRE = cluster.Pattern(`manage\.py (migrate|loaddata|createsuperuser)\b|\b(rails|rake) db:|\b(alembic|flask db) upgrade\b|` +
-		`\b(prisma (migrate deploy|db (push|seed))|drizzle-kit (migrate|push)|knex migrate:|sequelize\S* db:)|` +
+		`\b(prisma7? (migrate deploy|db (migrate|push|seed))|drizzle-kit (migrate|push)|knex migrate:|sequelize\S* db:)|` +
 		`^(npm run|(pnpm|yarn|bun)( run)?) (db:)?(migrate|seed)\b`)
 	// compoundRE matches shell code whose steps cannot be taken apart.
 	compoundRE = cluster.Pattern(`(?m)(^|[;&]\s*)(if|for|while|case) |\\$|<<|["'(][^"')\n]*(;|&&)[^"')\n]*["')]`)

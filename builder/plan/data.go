@@ -108,7 +108,12 @@ func migrationCommand(fsys fs.FS) string {
 	case has("artisan") && has("database/migrations/*.php"):
 		return "php artisan migrate --force"
 	case has("package.json") && has("prisma/migrations/*/migration.sql"):
+		if packages, _ := text(fsys, "package.json"); strings.Contains(packages, `"@prisma/prisma7"`) {
+			return "npx prisma7 migrate deploy"
+		}
 		return "npx prisma migrate deploy"
+	case has("prisma.config.*") && has("migrations/snapshots/*/contract.json"):
+		return "npx prisma db migrate"
 	case has("drizzle.config.*") && (has("*/meta/_journal.json") || has("*/*/meta/_journal.json") || has("*/*/*/meta/_journal.json")):
 		return "npx drizzle-kit migrate"
 	case has("knexfile.*") && (has("migrations/*") || has("*/migrations/*")):

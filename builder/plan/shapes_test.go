@@ -92,6 +92,7 @@ func TestMigrationsLeaveTheBuildScript(t *testing.T) {
 		"not on a condition":         {building("[ $A ] || npm run m"), "!release="},
 		"not from another directory": {building("cd a && npm run m"), "!release="},
 		"not with arguments":         {building("npm run m -- --schema a"), "!release="},
+		"Prisma 8 and 7":             {building("prisma db migrate && prisma7 db seed"), "release runs: prisma db migrate && prisma7 db seed"},
 		"not a reset":                {building("prisma db push --force-reset"), "!release="},
 		"not for SQLite":             {app.with("prisma/schema.prisma", `provider = "sqlite"`), "!release="},
 		"once in a cycle":            {building("run-s m build m"), "release=[prisma db push]"},

@@ -236,26 +236,6 @@ func (n *nodeApp) planBuild(p packageJSON, f framework) {
 	}
 }
 
-// prismaURL sets a variable that prisma.config.ts may demand, although generating does not connect.
-const prismaURL = `DATABASE_URL="${DATABASE_URL:-postgresql://build}" `
-
-// planPrisma generates Prisma's client unless a script does. Since version 7 the install no longer generates it.
-func (n *nodeApp) planPrisma(p packageJSON) {
-	text := n.src.text("package.json") + n.root.lockText(n.tool.lock)
-	if n.site.output == "" && (strings.Contains(text, "@prisma/client") || p.has("prisma")) {
-		n.libraries = []string{"ca-certificates", "openssl"} // Prisma chooses its engine by the installed OpenSSL
-	}
-	scripts := p.commandsOf("npm run postinstall; npm run prepare; " + strings.Join(n.build, "; "))
-	generates := slices.ContainsFunc(scripts, func(c string) bool { return strings.HasPrefix(c, "prisma generate") })
-	schema := slices.ContainsFunc([]string{"prisma/schema.prisma", "schema.prisma", "prisma.config.ts", "prisma7.config.ts"},
-		func(name string) bool { return detect.IsFile(n.src, name) }) || detect.IsDir(n.src, "prisma/schema")
-	if generates || !schema || !n.install || !p.has("prisma") {
-		return
-	}
-	n.build = slices.Insert(n.build, 0, prismaURL+n.binary("prisma generate"))
-	n.keepsPackages = false
-}
-
 // binary returns the shell line that runs a binary of the app's packages.
 func (n *nodeApp) binary(command string) string {
 	if n.tool.name == "yarn" { // yarn may create no node_modules

@@ -12,7 +12,7 @@ import (
 
 var (
 	migrationFileRE  = cluster.Pattern(`^(tsx|ts-node|node|bun( run)?) \S*\bmigrate(\.[cm]?[jt]s)?$`)
-	migrationToolRE  = cluster.Pattern(`^(?:npx |bunx |pnpm (?:exec )?|yarn )?((?:prisma|drizzle-kit|knex|sequelize\S*) .*)`)
+	migrationToolRE  = cluster.Pattern(`^(?:npx |bunx |pnpm (?:exec )?|yarn )?((?:prisma7?|drizzle-kit|knex|sequelize\S*) .*)`)
 	sqliteProviderRE = cluster.Pattern(`["']sqlite["']`)
 	changesShellRE   = cluster.Pattern(`\b(cd|if|export|source|set) |(^|&& *)(\.|test|\[) |\w=\S* *&&|["'(|;#\n]`)
 )
@@ -47,7 +47,8 @@ func (n *nodeApp) moveMigrations(p packageJSON) {
 // usesSQLite reports whether the migrations may write a file that has to be in the image.
 func (n *nodeApp) usesSQLite(p packageJSON) bool {
 	return sqliteProviderRE().MatchString(n.src.text("prisma/schema.prisma")+n.src.text("schema.prisma")+n.src.text("drizzle.config.ts")) ||
-		slices.ContainsFunc([]string{"sqlite3", "better-sqlite3", "@libsql/client"}, func(name string) bool { return p.Dependencies[name] != nil })
+		slices.ContainsFunc([]string{"sqlite3", "better-sqlite3", "@libsql/client", "@prisma/orm-sqlite"},
+			func(name string) bool { return p.Dependencies[name] != nil })
 }
 
 // migrations collects the steps that a build is certain to run against the app's own database.

@@ -109,8 +109,8 @@ func (n *nodeApp) buildDependencies(root, app packageJSON) (commands []string) {
 			if member := members[dir]; !visited[dir] && p.has(fmt.Sprint(member.Name)) {
 				visited[dir] = true
 				visit(member)
-				if schema := path.Join(dir, "prisma/schema.prisma"); detect.IsFile(n.root, schema) && (member.has("prisma") || root.has("prisma")) {
-					commands = append(commands, "(cd "+dir+" && "+prismaURL+"npx prisma generate)")
+				if generate := n.prismaGenerate(member, root); generate != "" && detect.IsFile(n.root, path.Join(dir, "prisma/schema.prisma")) {
+					commands = append(commands, "(cd "+dir+" && "+prismaURL+"npx "+generate+")")
 				}
 				if member.Scripts["build"] != "" {
 					commands = append(commands, "(cd "+dir+" && "+n.tool.run+"build)")

@@ -34,8 +34,11 @@ func generatedApps() map[string]generated {
 	}
 	nuxt := node(lockNpm, "Welcome to Nuxt")
 	nuxt.files = nuxtStarter
-	nest := node(nestWithPrisma, "visits in Postgres: 1")
-	nest.files, nest.path = nestVisits, "/visits"
+	nest := func(cli, command string) generated {
+		a := node("cli="+cli+" prisma="+command+"\n"+nestWithPrisma, "visits in Postgres: 1")
+		a.files, a.path = nestVisits, "/visits"
+		return generated{app: a, database: "postgres"}
+	}
 	return map[string]generated{
 		"next":         {app: node(createNext+" --empty"+locked, "Hello world!")},
 		"next-default": {app: node(createNext+locked, "Next.js"), needs: "fonts.googleapis.com"},
@@ -47,7 +50,8 @@ func generatedApps() map[string]generated {
 		// Eleventy has no generator. These are the steps of its guide.
 		"eleventy": {app: node("npm init -y && npm install --package-lock-only @11ty/eleventy && echo '# Heading' >index.md",
 			"<h1>Heading</h1>")},
-		"nest-prisma": {app: nest, database: "postgres"},
+		"nest-prisma":  nest("prisma@7", "prisma"), // @prisma/client has no later version
+		"nest-prisma7": nest("@prisma/prisma7", "prisma7"),
 		"django": {app: app{image: "python:3.14", want: "The install worked successfully",
 			prepare: "pip install -q django && django-admin startproject shop ."}},
 		// Debian has no gems of Hotwire, import maps, RuboCop and Brakeman.
@@ -67,10 +71,10 @@ var nuxtStarter = map[string]string{
 
 // nestWithPrisma runs both generators, and adds a model and a controller as Nest's guide does. Prisma's migration
 // engine is not in the npm registry, so the controller creates the table.
-const nestWithPrisma = "npx --yes @nestjs/cli@latest new site --skip-install --skip-git -p npm </dev/null" + fromSite + `
+const nestWithPrisma = "npx --yes @nestjs/cli@latest new site --skip-install --skip-git --no-observe -p npm </dev/null" + fromSite + `
 npm install --ignore-scripts @prisma/client @prisma/adapter-pg
-npm install --ignore-scripts --save-dev prisma dotenv
-npx prisma init --no-skills --datasource-provider postgresql --output ../src/generated/prisma
+npm install --ignore-scripts --save-dev $cli dotenv
+npx $prisma init --no-skills --datasource-provider postgresql --output ../src/generated/prisma
 grep -q '"type": "module"' package.json || sed -i '/^generator/a moduleFormat = "cjs"' prisma/schema.prisma
 printf 'model Visit {\n  id Int @id @default(autoincrement())\n}\n' >>prisma/schema.prisma
 sed -i -e "1i import { Visits } from './visits.js';" -e 's/controllers: \[/&Visits, /' src/app.module.ts
