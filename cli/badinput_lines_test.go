@@ -189,8 +189,16 @@ func tamed(l *badLine) string {
 		return unless(cluster.BuildSettings{StartCommand: strings.TrimSpace(v)}.Validate() != nil, "commands are free text")
 	case l.field == "--dockerfile":
 		return unless(cluster.BuildSettings{Dockerfile: v}.Validate() != nil, "files may be named so")
-	case key == "deploy --port" || key == "ps check --port":
+	case slices.Contains([]string{"deploy --port", "ps check --port", "ps check --failures", "reviews on --max"}, key):
 		return unless(v != "0x10", "it is a number")
+	case key == "ps resize --cpu":
+		return unless(v != "1.5", "it is a number of processors")
+	case key == "ps check --path":
+		return unless(v != "/etc/passwd/x", "it is the path of a URL")
+	case key == "traffic set --header":
+		return unless(v != "ext::sh -c id", "it is the header ext with a value")
+	case key == "cluster what-if --add" && v == " ":
+		return "it adds the default node"
 	case slices.Contains(paths, key):
 		return unless(strings.ContainsRune(v, 0), "files may be named so")
 	case strings.HasSuffix(l.field, " value"):
