@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/internal/wait"
@@ -79,11 +80,12 @@ func (m *Manager) runTask(ctx context.Context, t *cluster.Task) {
 // supervise runs the step, and stops it if the task is cancelled or loses its rights.
 func (s *step) supervise(term context.Context) error {
 	ctx, stop := context.WithCancelCause(rest.WithRequest(control.Repeated(term), s.id, s.data.Address))
-	actor, err := s.authorize(s.Store.State())
+	in := s.in // the watcher needs its own copy, because a resumed clone changes s.in
+	actor, err := s.authorize(s.Store.State(), in)
 	var watcher sync.WaitGroup
 	if err == nil {
 		watcher.Go(func() {
-			why := s.Until(ctx, func(st *cluster.State) (bool, error) { _, err := s.authorize(st); return false, err })
+			why := s.Until(ctx, func(st *cluster.State) (bool, error) { _, err := s.authorize(st, in); return false, err })
 			s.rollBackIfCancelled(term) // first, so that the operation cleans up as after any failed deployment
 			stop(why)
 		})
@@ -99,7 +101,7 @@ func (s *step) supervise(term context.Context) error {
 }
 
 // authorize returns the actor of the step, or the reason why it must not continue.
-func (s *step) authorize(st *cluster.State) (rest.Actor, error) {
+func (s *step) authorize(st *cluster.State, in api.TaskStep) (rest.Actor, error) {
 	if t, err := st.Task(s.task.ID); err != nil || t.CancelledBy != "" {
 		return rest.Actor{}, errCancelled
 	}
@@ -113,7 +115,7 @@ func (s *step) authorize(st *cluster.State) (rest.Actor, error) {
 		return rest.Actor{}, cluster.Conflict("destroying", "app %s was destroyed meanwhile", app)
 	}
 	actor := s.config.Actor(st, token)
-	_, route, err := s.in.Describe()
+	_, route, err := in.Describe()
 	return actor, cmp.Or(err, route.Allow(actor, app))
 }
 
