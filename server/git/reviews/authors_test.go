@@ -18,6 +18,12 @@ func (b *bed) AuthorAccess(context.Context, forge.PullRequest) (forge.Access, er
 	return b.access.access, b.access.err
 }
 
+func (b *bed) timesAsked() int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.asked
+}
+
 func (b *bed) approve(commit string) {
 	b.t.Helper()
 	if _, err := b.ApproveReview(b.t.Context(), "shop", api.ReviewApproval{ID: "1", Commit: hash(commit)}); err != nil {
@@ -75,11 +81,11 @@ func TestTrustOutlastsAnOutageButNotARevocation(t *testing.T) {
 		b := newBed(t, cluster.ReviewSettings{})
 		trusted := func() bool { return b.Store.State().LookupApp("shop").Reviews.Find("1").Head.Trusted }
 		b.push(1, "aaa", false)
-		if b.change(func() { b.access = verdict{err: &forge.Error{Status: 502}} }); b.asked != 1 {
-			t.Errorf("the forge was asked %d times about one commit", b.asked)
+		if b.change(func() { b.access = verdict{err: &forge.Error{Status: 502}} }); b.timesAsked() != 1 {
+			t.Errorf("the forge was asked %d times about one commit", b.timesAsked())
 		}
-		if b.pass(readInterval + settled); b.asked < 2 || !trusted() {
-			t.Errorf("after %d requests during an outage, trusted is %t", b.asked, trusted())
+		if b.pass(readInterval + settled); b.timesAsked() < 2 || !trusted() {
+			t.Errorf("after %d requests during an outage, trusted is %t", b.timesAsked(), trusted())
 		}
 		if b.change(func() { b.access = verdict{access: forge.AccessRead} }); trusted() {
 			t.Error("the author is still trusted")
