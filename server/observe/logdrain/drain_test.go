@@ -19,6 +19,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
@@ -344,20 +345,31 @@ func TestSyslogOverTLS(t *testing.T) {
 	got.check(t, 10)
 }
 
-func TestQueueIsFlushedOnShutdown(t *testing.T) {
-	var got receiver
-	srv := httptest.NewServer(http.HandlerFunc(got.serveNDJSON))
-	defer srv.Close()
-	to, err := New(&cluster.DrainTarget{URL: srv.URL}, outgoing.Guard{Inside: true})
-	if err != nil {
-		t.Fatal(err)
+// RoundTrip receives NDJSON without a network. Like a real transport, it refuses a request whose context has ended.
+func (s *receiver) RoundTrip(r *http.Request) (*http.Response, error) {
+	if err := r.Context().Err(); err != nil {
+		return nil, err
 	}
-	p := NewPump(to, slog.New(slog.DiscardHandler))
-	p.Add(lines(0, 7000))
-	ctx, stop := context.WithCancel(t.Context())
-	stop()
-	p.Run(ctx)
-	got.check(t, 7000)
+	w := httptest.NewRecorder()
+	s.serveNDJSON(w, r)
+	return w.Result(), nil
+}
+
+func TestQueueIsFlushedOnShutdown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		to, err := New(&cluster.DrainTarget{URL: "http://logs.example.com"}, outgoing.Guard{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got receiver
+		to.(*httpTarget).client.Transport = &got
+		p := NewPump(to, slog.New(slog.DiscardHandler))
+		p.Add(lines(0, 7000))
+		ctx, stop := context.WithCancel(t.Context())
+		stop()
+		p.Run(ctx)
+		got.check(t, 7000)
+	})
 }
 
 // The test server has the paths of an OpenTelemetry collector and of Loki. The collector rejects one of three lines.
