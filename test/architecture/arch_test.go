@@ -111,6 +111,7 @@ var variables = map[string]string{
 	"router/wire.classes":        "a table of all bytes, computed once and never written",
 	"telemetry/quiet.set":        "it has to be computed while packages are loaded: that is what the package is for",
 	"server/servertest.memory":   "the network of the running bubble; only one bubble runs at a time",
+	"server/data/archive.diskOf": "only TestMain sets it, so that no test depends on the free space of its machine",
 	"server/auth.dummyToken":     "compared with when a token is unknown, never handed out",
 }
 

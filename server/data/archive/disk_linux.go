@@ -2,8 +2,8 @@ package archive
 
 import "syscall"
 
-// diskOf returns the free and the total space of a directory's file system, or zeros if they are unknown.
-func diskOf(dir string) (freeBytes, totalBytes int64) {
+// measureDisk returns the free and the total space of a directory's file system, or zeros if they are unknown.
+func measureDisk(dir string) (freeBytes, totalBytes int64) {
 	var disk syscall.Statfs_t
 	if syscall.Statfs(dir, &disk) != nil {
 		return 0, 0

@@ -89,6 +89,9 @@ func (f Folder) write(id cluster.ArchiveID, p *Piece, reserve reserveRule, fill 
 	return w.written, errors.Join(file.Commit(f.path(id, *p)), atomicfile.SyncDir(f.Dir))
 }
 
+// diskOf is a variable, so that tests do not depend on the free space of their machine.
+var diskOf = measureDisk
+
 // reserveRule returns the space that backups leave free on a disk, because the cluster state is on the same one.
 type reserveRule func(totalBytes int64) int64
 
