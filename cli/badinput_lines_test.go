@@ -192,7 +192,7 @@ func tamed(l *badLine) string {
 	case slices.Contains([]string{"deploy --port", "ps check --port", "ps check --failures", "reviews on --max"}, key):
 		return unless(v != "0x10", "it is a number")
 	case key == "ps resize --cpu":
-		return unless(v != "1.5", "it is a number of processors")
+		return unless(v != "1.5", "it is a number of CPUs")
 	case key == "ps check --path":
 		return unless(v != "/etc/passwd/x", "it is the path of a URL")
 	case key == "traffic set --header":

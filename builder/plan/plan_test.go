@@ -160,7 +160,7 @@ func TestAdviceNamesTheOneChange(t *testing.T) {
 		"it migrates already": {django.with("Procfile", "web: ./run.sh", "run.sh", "python manage.py migrate"), "!release: "},
 		"Rails":               {tree{"Gemfile": "gem 'rails'", "config/application.rb": "", "db/migrate/1_a.rb": ""}, "release: bundle exec rails db:migrate"},
 		"Prisma 8":            {nodeApp.with("prisma.config.ts", "").with("migrations/snapshots/1/contract.json", ""), "release: npx prisma db migrate"},
-		"Prisma 7 beside 8": {tree{"prisma/migrations/1/migration.sql": "",
+		"Prisma 7 with 8": {tree{"prisma/migrations/1/migration.sql": "",
 			"package.json": `{"scripts": {"start": "node a.js"}, "dependencies": {"@prisma/prisma7": "7"}}`}, "release: npx prisma7 migrate deploy"},
 		"Prisma": {nodeApp.with("prisma/migrations/1/migration.sql", ""), "release: npx prisma migrate deploy"},
 		"Laravel": {tree{"index.php": "", "artisan": "", "database/migrations/1.php": "", "config/database.php": "env('DB_CONNECTION', 'sqlite')"},

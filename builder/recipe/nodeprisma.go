@@ -33,7 +33,7 @@ func (n *nodeApp) planPrisma(p packageJSON) {
 }
 
 // prismaGenerate returns the command that generates the client with the CLI of the first package that has one, or "".
-// Prisma 8 has no such command, and its apps commit their generated files. It can have version 7 beside it as prisma7.
+// Prisma 8 has no such command, and its apps commit their generated files. They may also have version 7, as prisma7.
 func (n *nodeApp) prismaGenerate(packages ...packageJSON) string {
 	for _, p := range packages {
 		switch {

@@ -88,9 +88,9 @@ func TestNodeStart(t *testing.T) {
 		"cycle":                 {nodeTree(`"start": "npm run a", "a": "npm start && npm run a"`, ""), []string{"CMD"}},
 		"prisma": {nodeTree(`"start": "node a.js"`, `"dependencies": {"@prisma/client": "7"}, "devDependencies": {"prisma": "7"}`,
 			"prisma/schema.prisma"), []string{"ca-certificates openssl", "$PATH prisma generate"}},
-		"prisma 8":          {prisma(`"^8.0.1"`), []string{"!prisma generate"}},
-		"prisma below 8":    {prisma(`"<8"`), []string{"$PATH prisma generate"}},
-		"prisma 7 beside 8": {prisma(`"8", "@prisma/prisma7": "7"`), []string{"$PATH prisma7 generate", "!prisma generate"}},
+		"prisma 8":        {prisma(`"^8.0.1"`), []string{"!prisma generate"}},
+		"prisma below 8":  {prisma(`"<8"`), []string{"$PATH prisma generate"}},
+		"prisma 7 with 8": {prisma(`"8", "@prisma/prisma7": "7"`), []string{"$PATH prisma7 generate", "!prisma generate"}},
 		"prisma locked at 8": planned{prisma(`"latest"`), []string{"!prisma generate"}}.
 			with("package-lock.json", `{"packages": {"node_modules/prisma": {"version": "8.0.1"}}}`),
 		"prisma locked at 7": planned{prisma(`"latest"`), []string{"$PATH prisma generate"}}.
