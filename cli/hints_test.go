@@ -3,6 +3,7 @@ package cli
 import (
 	"go/ast"
 	"go/token"
+	"go/types"
 	"html"
 	"path/filepath"
 	"regexp"
@@ -24,6 +25,8 @@ var (
 	// suggested matches a command at the start of a text or a line, or after a colon, a semicolon, a bracket or "with".
 	suggested  = regexp.MustCompile("(?m)(?:^ *|[:;&] +|[(`>\"]|\\b(?:with|run|or|then|use) )paas ([^\n;`<()&|]*)")
 	formatVerb = regexp.MustCompile(`%[-+#0-9.\[\]]*[a-z]|\{\{.*?\}\}`)
+	// fixConstructor matches the functions whose second argument is a command line.
+	fixConstructor = regexp.MustCompile(`\b(NewFix|Details|WithFix|WithDetails)$`)
 	// endOfCommand matches where prose resumes.
 	endOfCommand = regexp.MustCompile(`[,.:"]( |$)| (and|or|to|on|in|for|if|instead|first|there|again|—|·) .*|   .*| (instead|first|again)$`)
 	// prose matches sentences about the program, which are not commands.
@@ -53,6 +56,10 @@ func TestSuggestedCommandsParse(t *testing.T) {
 			if call, ok := n.(*ast.CallExpr); ok && len(call.Args) > 0 {
 				if sel, ok := call.Fun.(*ast.SelectorExpr); ok && sel.Sel.Name == "Pattern" {
 					return false
+				}
+				if fixConstructor.MatchString(types.ExprString(call.Fun)) && len(call.Args) > 1 {
+					line, _ := stringValue(call.Args[1])
+					check(fset.Position(n.Pos()).String(), ": "+line) // it must be complete
 				}
 			}
 			text, ok := stringValue(n)

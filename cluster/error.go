@@ -41,8 +41,10 @@ type Error struct {
 	Code    string `json:"code,omitempty"`   // stable, snake_case: "app_name", "rollout.crashed"
 	Message string `json:"message"`          // "app \"blgo\" not found"
 	Reason  string `json:"reason,omitempty"` // "nearest: blog, blog-staging"
-	Hint    string `json:"hint,omitempty"`   // a command the reader can run
+	Hint    string `json:"hint,omitempty"`   // what to do, for a terminal
 	Err     error  `json:"-" cbor:"-"`       // for logs and errors.Is; never shown to users
+	// Fixes has the hint as data; read it with AllFixes. It is a pointer so that errors stay comparable.
+	Fixes *Fixes `json:"fixes,omitempty"`
 }
 
 func (e *Error) Error() string {
@@ -61,10 +63,10 @@ func (e *Error) Because(format string, args ...any) *Error {
 	return &c
 }
 
-// WithHint returns a copy with a hint.
+// WithHint returns a copy with a hint that is only text. One that names a command or a flag is a Fix.
 func (e *Error) WithHint(hint string) *Error {
 	c := *e
-	c.Hint = hint
+	c.Hint, c.Fixes = hint, nil
 	return &c
 }
 

@@ -29,7 +29,7 @@ func explainOlderLeader(resp *http.Response, leader *cluster.Node) error {
 	var p rest.Problem
 	if json.Unmarshal(body, &p) == nil && (p.Code == "route" || p.Code == "method") {
 		p.Reason = fmt.Sprintf("the leader, server %s, runs version %s, which does not support it", leader.Name, leader.Version)
-		p.Hint = "upgrade " + leader.Name + ", then try again"
+		p.Hint, p.Fixes = "upgrade "+leader.Name+", then try again", nil
 		if body, err = json.Marshal(p); err != nil {
 			return fmt.Errorf("encode the leader's response: %w", err)
 		}

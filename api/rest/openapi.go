@@ -8,7 +8,17 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humaecho"
+
+	"paas/cluster"
 )
+
+// schemaName is the name of a type, except that Fix is taken by the fixes of a diagnosis.
+func schemaName(t reflect.Type, hint string) string {
+	if t == reflect.TypeFor[cluster.Fix]() {
+		return "ErrorFix"
+	}
+	return huma.DefaultSchemaNamer(t, hint)
+}
 
 // humaConfig describes the API; everything that huma would serve by itself is
 // off, because only the table's routes exist.
@@ -26,7 +36,8 @@ func humaConfig(cfg Config) huma.Config {
 	}
 	c.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"token": {Type: "http", Scheme: "bearer"}}
 	c.Security = []map[string][]string{{"token": {}}}
-	registry := c.Components.Schemas
+	registry := huma.NewMapRegistry("#/components/schemas/", schemaName)
+	c.Components.Schemas = registry
 	cfg.AliasTypes(registry)
 	problem := registry.Schema(reflect.TypeFor[Problem](), true, "Problem")
 	c.OnAddOperation = append(c.OnAddOperation, func(_ *huma.OpenAPI, op *huma.Operation) {

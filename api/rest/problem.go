@@ -33,6 +33,8 @@ type Problem struct {
 	Hint      string `json:"hint,omitempty"`
 	RequestID string `json:"request_id,omitempty"`
 
+	Fixes *cluster.Fixes `json:"fixes,omitempty" doc:"The hint as data. It is missing if the hint is only text"`
+
 	header http.Header
 	cause  error // for the log
 }
@@ -90,6 +92,9 @@ func problemOf(err error, requestID string) *Problem {
 	e := publicError(err, requestID)
 	p := &Problem{Type: "about:blank", Status: StatusOf(e.Kind), Kind: e.Kind.String(), Code: e.Code,
 		Message: readable(e.Message), Reason: readable(e.Reason), Hint: readable(e.Hint), RequestID: requestID, cause: err}
+	if e.Fixes != nil && e.Fixes.String() == p.Hint { // so they are as bounded and harmless as the hint
+		p.Fixes = e.Fixes
+	}
 	var r *refusal
 	var big *http.MaxBytesError
 	if errors.As(err, &r) {
@@ -138,12 +143,12 @@ func decodeProblem(status int, body []byte) *cluster.Error {
 		return cluster.Errorf(kindOf(status), "http", "the server returned %d %s", status, http.StatusText(status)).
 			WithHint("check that the address belongs to a paas server")
 	}
-	e := &cluster.Error{Code: p.Code, Message: p.Message, Reason: p.Reason, Hint: p.Hint}
+	e := &cluster.Error{Code: p.Code, Message: p.Message, Reason: p.Reason, Hint: p.Hint, Fixes: p.Fixes}
 	if e.Kind.UnmarshalText([]byte(p.Kind)) != nil {
 		e.Kind = kindOf(status)
 	}
 	if p.Code == "route" && p.Reason == "" { // a Client asks only for the routes of its own version
-		e.Reason, e.Hint = "a server may be older than this CLI", "see which servers to upgrade: paas nodes"
+		e = e.Because("a server may be older than this CLI").WithFix("see which servers to upgrade", "paas nodes")
 	}
 	if p.RequestID != "" {
 		e.Err = fmt.Errorf("request %s", p.RequestID)

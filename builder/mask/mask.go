@@ -112,6 +112,9 @@ func (m *Masker) Error(err error) error {
 	}
 	e := *known
 	e.Message, e.Reason, e.Hint, e.Err = m.Replace(e.Message), m.Replace(e.Reason), m.Replace(e.Hint), m.Error(e.Err)
+	if e.Fixes != nil && e.Fixes.String() != e.Hint { // they have the secret too
+		e.Fixes = nil
+	}
 	return &e
 }
 

@@ -43,3 +43,11 @@ func TestMaskedErrorsKeepTheirKindAndCause(t *testing.T) {
 		}
 	}
 }
+
+func TestAFixDoesNotKeepASecret(t *testing.T) {
+	m := &Masker{replacer: strings.NewReplacer("hunter2", "…")}
+	e, _ := errors.AsType[*cluster.Error](m.Error(cluster.Invalid("x", "x").WithFix("set it", "paas config set A=hunter2")))
+	if e.Fixes != nil || e.Hint != "set it: paas config set A=…" {
+		t.Errorf("%q, %v", e.Hint, e.Fixes)
+	}
+}

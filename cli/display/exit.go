@@ -199,7 +199,7 @@ func AsError(err error) *cluster.Error {
 // Problem returns e as the API's problem object.
 func Problem(e *cluster.Error) *rest.Problem {
 	p := &rest.Problem{Type: "about:blank", Status: rest.StatusOf(e.Kind), Kind: e.Kind.String(), Code: e.Code,
-		Message: e.Message, Reason: e.Reason, Hint: e.Hint}
+		Message: e.Message, Reason: e.Reason, Hint: e.Hint, Fixes: e.Fixes}
 	p.Title = http.StatusText(p.Status)
 	if e.Err != nil {
 		if id, ok := strings.CutPrefix(e.Err.Error(), "request "); ok {
