@@ -232,12 +232,12 @@ func callJoinServer(dial mesh.DialFunc, address string, j identity.JoinString, d
 	switch e.Code {
 	case "unreachable", "no_answer":
 		return cluster.Errorf(e.Kind, e.Code, "cannot reach the server at %s", address).Because("%s", e.Reason).Wrap(e.Err).
-			WithHint("check that the server is running and that no firewall blocks the port\n" +
-				"if its address has changed, create a new join token on it: paas join create")
+			WithFixes(cluster.Fix{Text: "check that the server is running and that no firewall blocks the port"},
+				cluster.NewFix("if its address has changed, create a new join token on it", "paas join create"))
 	case "tls":
 		return cluster.Errorf(e.Kind, e.Code, "no server of this cluster found at %s", address).
 			Because("something else is listening there").Wrap(e.Err).
-			WithHint("the join token has the wrong address; create a new one on a server: paas join create")
+			WithFix("the join token has the wrong address; create a new one on a server", "paas join create")
 	case identity.CodeStranger:
 		return e.Because("at %s: %s", address, e.Reason)
 	}

@@ -103,7 +103,7 @@ func (c *Client) abandonBuild(ctx context.Context, res *DeployResult) error {
 	switch b, unread := c.Build(cancelling, res.App, res.Build); {
 	case unread == nil && b.Deployment != "":
 		return cluster.Conflict(CodeBuildContinues, "build %s was not cancelled", res.Build).Because("its rollout has started").
-			WithHint("check it: paas deployments -a " + string(res.App))
+			WithFix("check it", "paas deployments -a %s", res.App)
 	case unread == nil && b.Settled():
 		return ctx.Err()
 	}
@@ -112,7 +112,7 @@ func (c *Client) abandonBuild(ctx context.Context, res *DeployResult) error {
 		why = "no leader has confirmed the cancellation"
 	}
 	return cluster.Conflict(CodeBuildContinues, "build %s may still be deployed", res.Build).Because("%s", why).
-		WithHint(fmt.Sprintf("cancel it: paas builds cancel %s -a %s", res.Build, res.App))
+		WithFix("cancel it", "paas builds cancel %s -a %s", res.Build, res.App)
 }
 
 // repeatable is like progress for a request that its caller repeats after an error with CodeBuildContinues.

@@ -169,7 +169,7 @@ func (j *job) pullMissing(ctx context.Context, ref string, err error) (detect.Im
 	if e, ours := errors.AsType[*cluster.Error](err); ours && pullFailedWith(err, pullUnreachable, pullNotFound) && j.isClosed(ctx, ref) {
 		return facts, detect.Failed("image", "image %s cannot be pulled, and its local copy is private", ref).
 			Because("the same image was pulled with a registry login that %s does not have\n%s", j.req.App, e.Reason).
-			WithHint("use its name in that registry, after: paas registry login REGISTRY --username USER -a " + string(j.req.App)).
+			WithFix("use its name in that registry, after", "paas registry login REGISTRY --username USER -a %s", j.req.App).
 			Wrap(e.Unwrap())
 	}
 	return facts, err

@@ -199,8 +199,8 @@ func (j *job) checkRegistry(ctx context.Context, ref string) *cluster.Error {
 		return nil
 	}
 	return detect.Failed("image", "cannot pull image %s", ref).Because("%s", err).
-		WithHint(fmt.Sprintf("if the registry runs on a server, an owner can allow it: paas registry login %s --username USER -a %s",
-			cluster.Registry(repository).Host(), j.req.App))
+		WithFix("if the registry runs on a server, an owner can allow it",
+			"paas registry login %s --username USER -a %s", cluster.Registry(repository).Host(), j.req.App)
 }
 
 // pullFailed explains a failed pull to the user.

@@ -119,7 +119,7 @@ func (n AlertName) Validate() error {
 	if !processTypeRE().MatchString(string(n)) {
 		return Invalid("alert", "alert name %s is not valid", Quote(string(n))).
 			Because("it must start with a letter and contain only lower-case letters, digits and hyphens").
-			WithHint("list the rules with: paas alerts")
+			WithFix("list the rules", "paas alerts")
 	}
 	return nil
 }
@@ -129,7 +129,7 @@ func (n TargetName) Validate() error {
 	if !processTypeRE().MatchString(string(n)) {
 		return Invalid("alert_target", "channel name %s is not valid", Quote(string(n))).
 			Because("it must start with a letter and contain only lower-case letters, digits and hyphens").
-			WithHint("list the notification channels with: paas alerts targets")
+			WithFix("list the notification channels", "paas alerts targets")
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func (t *AlertTarget) Validate() error {
 	}
 	if t.Deploys && t.Kind == TargetAlertmanager {
 		return Invalid("target", "notification channel %s cannot get deploy messages", t.Name).
-			Because("Alertmanager accepts only alerts").WithHint("omit --deploys")
+			Because("Alertmanager accepts only alerts").WithoutFlag("deploys")
 	}
 	return ValidateLine("address", t.Shown)
 }
@@ -171,7 +171,7 @@ func (s *Silence) Validate(now time.Time) error {
 	}
 	if s.Until.Sub(now) > maxSilence {
 		return Invalid("for", "a silence can last at most %d days", int(maxSilence.Hours()/24)).
-			WithHint("turn the rule off: paas alerts off " + string(s.Rule))
+			WithFix("turn the rule off", "paas alerts off %s", s.Rule)
 	}
 	if s.Reason != "" {
 		if err := ValidateLine("reason", s.Reason); err != nil {
@@ -184,7 +184,7 @@ func (s *Silence) Validate(now time.Time) error {
 	for _, name := range slices.Sorted(maps.Keys(s.Labels)) {
 		if !labelNameRE().MatchString(name) || len(s.Labels[name]) > maxLine || !utf8.ValidString(s.Labels[name]) {
 			return Invalid("label", "label %s is not valid", Quote(name)).
-				WithHint("use the form node=h4; list the labels of active alerts with: paas alerts")
+				WithFix("use the form node=h4; list the labels of active alerts", "paas alerts")
 		}
 	}
 	return nil
@@ -239,7 +239,7 @@ func (s *State) AlertTarget(name TargetName) (*AlertTarget, error) {
 		return t, nil
 	}
 	return nil, NotFound("alert_target", "no notification channel %s", Quote(string(name))).
-		WithHint("list them with: paas alerts targets")
+		WithFix("list them", "paas alerts targets")
 }
 
 // AlertTargets yields all targets by name.

@@ -225,7 +225,7 @@ func (s *State) AlertRule(name AlertName) (*AlertRule, error) {
 		names = append(names, string(r.Name))
 	}
 	e := NotFound("alert", "no alert rule %s", Quote(string(name)))
-	return nil, e.WithNearest(string(name), names).WithHint("list them with: paas alerts")
+	return nil, e.WithNearest(string(name), names).WithFix("list them", "paas alerts")
 }
 
 // OwnAlertRule returns a rule as operators stored it, without the defaults.
@@ -261,11 +261,11 @@ func (r *AlertRule) Validate() error {
 	}
 	if strings.TrimSpace(r.Query) == "" || len(r.Query) > maxAlertQuery {
 		return Invalid("query", "the rule needs a query of 1 to %d bytes", maxAlertQuery).
-			WithHint("for example: --query 'paas_node_memory_used_bytes / paas_node_memory_bytes > 0.95'")
+			WithFlags("for example", "query=paas_node_memory_used_bytes / paas_node_memory_bytes > 0.95")
 	}
 	if r.For < 0 || r.For > maxAlertFor {
 		return Invalid("for", "alert duration %v is out of range", r.For).Because("the maximum is %v", maxAlertFor).
-			WithHint("for example: --for 5m")
+			WithFlags("for example", "for=5m")
 	}
 	if !slices.Contains(Severities(), r.Severity) {
 		return Invalid("severity", "unknown severity %s", Quote(string(r.Severity))).Because("valid values: %v", Severities())

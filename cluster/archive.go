@@ -137,7 +137,7 @@ var (
 // Parts validates b and returns its server, bucket name and folder.
 func (b *Bucket) Parts() (server *url.URL, name, folder string, err error) {
 	bad := Invalid("bucket", "the bucket is not valid").
-		WithHint("for example: paas backup storage set https://s3.example.com/BUCKET --key-id ID")
+		WithFix("for example", "paas backup storage set https://s3.example.com/BUCKET --key-id ID")
 	u, err := url.Parse(b.URL)
 	switch {
 	case err != nil || len(b.URL) > 500 || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "":

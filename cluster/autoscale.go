@@ -141,14 +141,14 @@ func (a *Autoscale) ValidateFor(t ProcessType) error {
 	}
 	switch {
 	case t != ProcessWeb && a.Idle > 0:
-		return Invalid("idle", "--idle does not apply to %s", t).Because("only web receives requests")
+		return Invalid("idle", "an idle timeout does not apply to %s", t).Because("only web receives requests")
 	case t != ProcessWeb && a.Query == "":
 		return Invalid("autoscale", "%s cannot be autoscaled to zero", t).
 			Because("with no replicas there is no load to scale it up again").
-			WithHint(fmt.Sprintf("keep one replica with --min 1, scale by a queue with --query and --target, or stop "+
-				"it manually: paas scale %s=0", t))
+			WithFixes(FlagFix("keep one replica", "min=1"), FlagFix("or scale by a queue", "query=QUERY", "target=N"),
+				NewFix("or stop it manually", "paas scale %s=0", t))
 	case t == ProcessWeb && a.Idle == 0:
-		return Invalid("autoscale", "scaling to zero requires an idle timeout").WithHint("for example: --min 0 --idle 10m")
+		return Invalid("autoscale", "scaling to zero requires an idle timeout").WithFlags("for example", "min=0", "idle=10m")
 	}
 	return nil
 }
@@ -161,18 +161,18 @@ func isQuery(s string) bool {
 func (a *Autoscale) Validate() error {
 	if a.Min < 0 || a.Max < max(a.Min, 1) || a.Max > MaxReplicas {
 		return Invalid("autoscale", "replica range %d to %d is not valid", a.Min, a.Max).
-			Because("--max must be 1 to %d, and --min must not exceed it", MaxReplicas).
-			WithHint("for example: paas autoscale set web --min 2 --max 10")
+			Because("the maximum must be 1 to %d, and the minimum must not exceed it", MaxReplicas).
+			WithFix("for example", "paas autoscale set web --min 2 --max 10")
 	}
 	if all, err := a.minimums(); err != nil {
 		return err
 	} else if most := all[len(all)-1]; most > a.Max {
 		return Invalid("schedule", "the schedule requires at least %d replicas", most).Because("the maximum is %d", a.Max).
-			WithHint(fmt.Sprintf("raise the maximum: --max %d", most))
+			WithFlags("raise the maximum", fmt.Sprint("max=", most))
 	}
 	if a.Idle != 0 && (a.Idle < minIdle || a.Idle > maxIdle) {
-		return Invalid("idle", "--idle %v is out of range", a.Idle).Because("it must be %v to %v", minIdle, maxIdle).
-			WithHint("for example: --min 0 --idle 10m")
+		return Invalid("idle", "idle timeout %v is out of range", a.Idle).Because("it must be %v to %v", minIdle, maxIdle).
+			WithFlags("for example", "min=0", "idle=10m")
 	}
 	for _, p := range []struct {
 		name  string
@@ -183,24 +183,24 @@ func (a *Autoscale) Validate() error {
 		{"rps", a.Requests, 1e6}, {"in-flight", a.InFlight, 1e6},
 	} {
 		if p.value < 0 || p.value > p.most {
-			return Invalid(p.name, "%d is out of range for --%s", p.value, p.name).Because("it must be 1 to %d", p.most)
+			return Invalid(p.name, "%d is out of range for the %s target", p.value, p.name).Because("it must be 1 to %d", p.most)
 		}
 	}
 	if a.P95 != 0 && (a.P95 < time.Millisecond || a.P95 > time.Minute) {
-		return Invalid("p95", "--p95 %v is out of range", a.P95).Because("it must be 1ms to 1m").WithHint("for example: --p95 250ms")
+		return Invalid("p95", "p95 target %v is out of range", a.P95).Because("it must be 1ms to 1m").WithFlags("for example", "p95=250ms")
 	}
 	if a.DownWindow < 0 || a.DownWindow > maxDownWindow {
-		return Invalid("down_window", "--down-window %v is out of range", a.DownWindow).Because("the maximum is %v", maxDownWindow)
+		return Invalid("down_window", "scale-down window %v is out of range", a.DownWindow).Because("the maximum is %v", maxDownWindow)
 	}
 	if (a.Query == "") != (a.Target == 0) || !(a.Target >= 0 && a.Target <= 1e12) || !isQuery(a.Query) {
-		return Invalid("query", "--query or --target is not valid").
+		return Invalid("query", "the query or its target is not valid").
 			Because("the query must be one line of up to %d printable characters; its result is divided by the "+
 				"target, which must be above 0 and at most 1e12", maxQuery).
-			WithHint("for example, one replica per 100 jobs: --query 'sum(jobs_waiting)' --target 100")
+			WithFlags("for example, one replica per 100 jobs", "query=sum(jobs_waiting)", "target=100")
 	}
 	if !a.Targets() {
 		return Invalid("autoscale", "no autoscaling target is set").
-			WithHint(fmt.Sprintf("for example: --cpu %d", DefaultCPUPercent))
+			WithFlags("for example", fmt.Sprint("cpu=", DefaultCPUPercent))
 	}
 	return nil
 }
@@ -215,7 +215,7 @@ func parseScheduled(line string) (when cron.Schedule, least int, err error) {
 	if !ok || bad != nil || least < 0 || least > MaxReplicas {
 		return when, 0, Invalid("schedule", "schedule entry %s is not valid", Quote(line)).
 			Because("the format is CRON=MIN, where MIN is 0 to %d", MaxReplicas).
-			WithHint("for example, at least 5 replicas from 8:00 UTC on weekdays: --schedule '0 8 * * mon-fri=5'")
+			WithFlags("for example, at least 5 replicas from 8:00 UTC on weekdays", "schedule=0 8 * * mon-fri=5")
 	}
 	switch when, err = cron.Parse(text); {
 	case errors.Is(err, cron.ErrNever):

@@ -19,7 +19,7 @@ func (n CatalogName) Validate() error {
 	if !hostLabelRE().MatchString(string(n)) {
 		return Invalid("catalog", "catalog name %s is not valid", Quote(string(n))).
 			Because("a name must be 1 to 63 lower-case letters, digits and dashes, and start and end with a letter or digit").
-			WithHint("choose another name: paas templates add NAME URL")
+			WithFix("choose another name", "paas templates add NAME URL")
 	}
 	return nil
 }
@@ -55,11 +55,11 @@ func (c *Catalog) ValidateRepository() error {
 	case err != nil:
 		return err
 	case !strings.HasPrefix(u.Scheme, "http"):
-		return refused.Because("catalogs are not fetched over SSH").WithHint("use the repository's https:// URL, with --token if it is private")
+		return refused.Because("catalogs are not fetched over SSH").WithFlags("use the repository's https:// URL; if it is private", "token=-")
 	case c.Username != "" && len(c.Token.Box) == 0:
-		return refused.Because("a user name needs a token").WithHint("pipe the token to --token -")
+		return refused.Because("a user name needs a token").WithFlags("pass the token separately", "token=-")
 	case c.Username != "" && ValidateLine("user name", c.Username) != nil, strings.Contains(c.Username, ":"):
-		return refused.Because("the user name must be one line without a colon").WithHint("correct --username")
+		return refused.Because("the user name must be one line without a colon").WithFlags("correct the user name", "username=NAME")
 	case len(c.CA) > maxCatalogCABytes:
 		return refused.Because("the CA certificates exceed %d KiB", maxCatalogCABytes>>10).WithHint("pass only the CA of the Git server")
 	case c.Branch != "":
@@ -89,7 +89,7 @@ func (s *State) Catalog(name CatalogName) (*Catalog, error) {
 	if c, ok := radix.Get(s.catalogs, name); ok {
 		return c, nil
 	}
-	return nil, NotFound("catalog", "no catalog %.63q", name).WithHint("list them with: paas templates catalogs")
+	return nil, NotFound("catalog", "no catalog %.63q", name).WithFix("list them", "paas templates catalogs")
 }
 
 // PutCatalog stores c, new or changed.

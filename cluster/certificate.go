@@ -112,7 +112,7 @@ func (s *State) Certificate(id CertificateID) (*Certificate, error) {
 	if c, ok := radix.Get(s.certificates, id); ok {
 		return c, nil
 	}
-	return nil, NotFound("certificate", "no certificate %s", Quote(string(id))).WithHint("list them with: paas certs")
+	return nil, NotFound("certificate", "no certificate %s", Quote(string(id))).WithFix("list them", "paas certs")
 }
 
 // Certificates yields the uploaded certificates by ID.

@@ -43,7 +43,7 @@ func (a *App) NoChild(refusal string) error {
 	}
 	return Conflict("child_app", "%s", refusal).
 		Because("%s is temporary: it is part of a review app, test run or rehearsal of %s", a.Name, a.Child.Parent).
-		WithHint("use a permanent app or database instead: paas apps")
+		WithFix("use a permanent app or database instead", "paas apps")
 }
 
 // Children returns the direct children of an app by name.

@@ -43,7 +43,7 @@ func (s *State) CheckIsolation() error {
 		if n.Apps && n.FeatureLevel < LevelRehearsals {
 			return Conflict("upgrade", "rehearsals are not possible yet").
 				Because("node %s runs version %s, which cannot isolate them", n.Name, n.Version).
-				WithHint("upgrade it: paas cluster upgrade")
+				WithFix("upgrade it", "paas cluster upgrade")
 		}
 	}
 	return nil

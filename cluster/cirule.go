@@ -74,13 +74,13 @@ func (r *CIRule) Validate() error {
 	if !repositoryIDRE().MatchString(r.Claims[r.RepositoryClaim()]) {
 		return Invalid("claim", "the rule requires the numeric ID of the repository").
 			Because("a repository's name can pass to another owner").
-			WithHint("on GitHub and Forgejo, add --claim repository_id=ID; on GitLab, add --claim project_id=ID")
+			WithFixes(FlagFix("on GitHub and Forgejo, add", "claim=repository_id=ID"), FlagFix("on GitLab, add", "claim=project_id=ID"))
 	}
 	return r.validateRef()
 }
 
 func validateClaim(name, value string) error {
-	bad := Invalid("claim", "claim %s is not valid", Quote(name)).WithHint("for example: --claim environment=production")
+	bad := Invalid("claim", "claim %s is not valid", Quote(name)).WithFlags("for example", "claim=environment=production")
 	switch {
 	case !claimNameRE().MatchString(name):
 		return bad.Because("a name must be letters, digits, '_', '.' and '-'")
@@ -106,9 +106,9 @@ func (r *CIRule) validateRef() error {
 	case found && gitLab && (full || r.Claims["ref_type"] != "branch" && r.Claims["ref_type"] != "tag"):
 		return Invalid("claim", "claim ref must be a short name, together with claim ref_type").
 			Because("on GitLab, a branch and a tag with the same name have the same ref").
-			WithHint("for example: --claim ref=main --claim ref_type=branch")
+			WithFlags("for example", "claim=ref=main", "claim=ref_type=branch")
 	case found && !gitLab && !full:
-		return Invalid("claim", "claim ref must start with refs/").WithHint("for example: --claim ref=refs/heads/main")
+		return Invalid("claim", "claim ref must start with refs/").WithFlags("for example", "claim=ref=refs/heads/main")
 	}
 	return nil
 }

@@ -286,7 +286,7 @@ func (s *State) Drain(name DrainName) (*Drain, error) {
 	if d, ok := radix.Get(s.drains, name); ok {
 		return d, nil
 	}
-	return nil, NotFound("drain", "no drain %s", Quote(string(name))).WithHint("list them with: paas drains")
+	return nil, NotFound("drain", "no drain %s", Quote(string(name))).WithFix("list them", "paas drains")
 }
 
 // Drains yields all drains by name.

@@ -45,7 +45,7 @@ func (v ReleaseVersion) String() string { return "v" + strconv.Itoa(int(v)) }
 func ParseReleaseVersion(s string) (ReleaseVersion, error) {
 	n, err := strconv.Atoi(strings.TrimPrefix(s, "v"))
 	if err != nil || n > 1<<30 || !versionRE().MatchString(s) {
-		return 0, Invalid("release", "%s is not a release version", Quote(s)).WithHint("versions look like v7; list them with: paas releases")
+		return 0, Invalid("release", "%s is not a release version", Quote(s)).WithFix("versions look like v7; list them", "paas releases")
 	}
 	return ReleaseVersion(n), nil
 }
@@ -81,9 +81,9 @@ var (
 func (n AppName) Validate() error {
 	if !appNameRE().MatchString(string(n)) {
 		return Invalid("app_name", "app name %s is not valid", Quote(string(n))).
-			Because("a name must be 1 to 40 lower-case letters, digits and dashes, start with a letter and end with " +
+			Because("a name must be 1 to 40 lower-case letters, digits and dashes, start with a letter and end with "+
 				"a letter or digit").
-			WithHint("try: paas apps create my-app")
+			WithFix("for example", "paas apps create my-app")
 	}
 	return nil
 }
@@ -129,13 +129,13 @@ func (h Hostname) Validate() error {
 func ValidateConfigKey(key string) error {
 	if !configKeyRE().MatchString(key) {
 		return Invalid("config_key", "variable name %s is not valid", Quote(key)).
-			Because("a name must be at most 128 letters, digits and underscores, may have '.' and '-' inside, " +
+			Because("a name must be at most 128 letters, digits and underscores, may have '.' and '-' inside, "+
 				"and must not start with a digit").
-			WithHint("for example: paas config set LOG_LEVEL=debug")
+			WithFix("for example", "paas config set LOG_LEVEL=debug")
 	}
 	if ReservedConfigKey(key) {
 		return Invalid("config_key", "variable name %s is reserved", Quote(key)).Because("paas sets PORT and PAAS_*").
-			WithHint("listen on $PORT, which is set for every web process, or use another name: paas config set APP_PORT=3000")
+			WithFix("listen on $PORT, which is set for every web process, or use another name", "paas config set APP_PORT=3000")
 	}
 	return nil
 }

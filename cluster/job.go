@@ -287,7 +287,7 @@ func (s *State) Job(app *App, t ProcessType) (*Job, error) {
 		return r.Processes[t].Job, nil
 	}
 	return nil, NotFound("job", "app %s has no job %s", app.Name, Quote(string(t))).
-		WithHint("list them with: paas jobs -a " + string(app.Name))
+		WithFix("list them", "paas jobs -a %s", app.Name)
 }
 
 // OneOffProcess returns MainProcess without its port and health check. It keeps the command, from which the

@@ -58,7 +58,7 @@ func (s *State) Join(id TokenID) (*Join, error) {
 	if j, ok := radix.Get(s.joins, id); ok {
 		return j, nil
 	}
-	return nil, NotFound("join", "no join token %s", Quote(string(id))).WithHint("list them with: paas join list")
+	return nil, NotFound("join", "no join token %s", Quote(string(id))).WithFix("list them", "paas join list")
 }
 
 // Joins yields the join strings by ID: those that are good, and for a while those

@@ -106,7 +106,7 @@ func (s *State) FindNode(ref string) (*Node, error) {
 		return found[0], nil
 	case 0:
 		e := NotFound("node", "no node %s", Quote(ref))
-		return nil, e.WithNearest(ref, names).WithHint("list them with: paas nodes")
+		return nil, e.WithNearest(ref, names).WithFix("list them", "paas nodes")
 	}
 	var which []string
 	for _, n := range found {

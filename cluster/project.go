@@ -135,7 +135,7 @@ func (s *State) FindProject(name ProjectName) (Project, error) {
 	if p.Kept || len(s.Members(name)) > 0 {
 		return p, nil
 	}
-	return p, cmp.Or[error](name.Validate(), NotFound("project", "no project %s", name).WithHint("list them with: paas projects"))
+	return p, cmp.Or[error](name.Validate(), NotFound("project", "no project %s", name).WithFix("list them", "paas projects"))
 }
 
 // Projects yields the records of all projects by name. A project of an earlier version may have none.

@@ -145,7 +145,7 @@ func (p *Provider) Validate() error {
 	}
 	if p.Session < minProviderSession || p.Session > maxProviderSession {
 		return Invalid("session", "session length %s is out of range", p.Session).Because("it must be 5 minutes to 30 days").
-			WithHint("for example: --session 12h")
+			WithFlags("for example", "session=12h")
 	}
 	if err := p.validateProtocol(); err != nil {
 		return err
@@ -164,13 +164,13 @@ func (p *Provider) validateProtocol() error {
 	if len(p.Scopes) > maxScopes || slices.ContainsFunc(p.Scopes, func(s string) bool { return !scopeRE().MatchString(s) }) {
 		return Invalid("scopes", "the scopes are not valid").
 			Because("they must be at most %d words of printable ASCII characters", maxScopes).
-			WithHint("for example: --scopes email,profile")
+			WithFlags("for example", "scopes=email,profile")
 	}
 	if !p.GitHub {
 		return nil
 	}
 	if len(p.Scopes) > 0 || p.GroupsClaim != "groups" {
-		return Invalid("scopes", "GitHub does not use --scopes or --groups-claim").
+		return Invalid("scopes", "GitHub does not use scopes or a groups claim").
 			Because("it is not an OpenID Connect provider").WithHint("omit both flags")
 	}
 	if p.TrustEmail && p.Issuer == GitHubURL {
@@ -180,7 +180,7 @@ func (p *Provider) validateProtocol() error {
 	for _, g := range p.Groups {
 		if !gitHubGroupRE().MatchString(g.Group) {
 			return Invalid("group", "%s is not a GitHub organization or team", Quote(g.Group)).
-				WithHint("use the names in their URLs: --group acme=viewer --group acme/ops=operator")
+				WithFlags("use the names in their URLs", "group=acme=viewer", "group=acme/ops=operator")
 		}
 	}
 	return nil
@@ -205,10 +205,10 @@ func (p *Provider) validateRoles() error {
 	case p.Default == RoleNone && len(p.Domains) > 0:
 		return Invalid("domains", "email domains require a default role").
 			Because("they only select which users get the default role").
-			WithHint("for example: --default viewer --domain example.com")
+			WithFlags("for example", "default=viewer", "domain=example.com")
 	case p.Default > RoleNone && len(p.Domains) == 0 && p.Issuer == GoogleIssuer:
 		return Invalid("domains", "the default role requires an email domain").
-			Because("anyone can create an account at Google").WithHint("for example: --default viewer --domain example.com")
+			Because("anyone can create an account at Google").WithFlags("for example", "default=viewer", "domain=example.com")
 	}
 	return p.Default.validate()
 }

@@ -38,7 +38,7 @@ type ReviewSettings struct {
 // Validate checks the limit and the names of the variables.
 func (r ReviewSettings) Validate() error {
 	if r.Max < 0 || r.Max > MaxReviewApps {
-		return Invalid("reviews", "%d is out of range for --max", r.Max).Because("it must be 1 to %d", MaxReviewApps)
+		return Invalid("reviews", "%d is out of range for the maximum", r.Max).Because("it must be 1 to %d", MaxReviewApps)
 	}
 	for _, key := range r.Inherit {
 		if err := ValidateConfigKey(key); err != nil {

@@ -93,7 +93,7 @@ func (a *App) NoService(refusal string) error {
 		return nil
 	}
 	return Conflict("service", "%s", refusal).Because("%s is a %s database, which paas manages", a.Name, a.Service.Kind).
-		WithHint("see the available settings: paas databases --help")
+		WithFix("see the available settings", "paas databases --help")
 }
 
 // IsService returns an error unless the app is a service.
@@ -101,7 +101,7 @@ func (a *App) IsService() error {
 	if a.Service != nil {
 		return nil
 	}
-	return Conflict("service", "%s is an app, not a database", a.Name).WithHint("list the databases: paas databases")
+	return Conflict("service", "%s is an app, not a database", a.Name).WithFix("list the databases", "paas databases")
 }
 
 // HoldsConnections reports whether new connections to the service must wait because its primary is changing.
@@ -159,7 +159,7 @@ func (a *App) NoUpgrade(refusal string) error {
 		return nil
 	}
 	return Conflict("service", "%s", refusal).Because("an upgrade between %s and %s is in progress", a.Name, a.Upgrade.Other).
-		WithHint("finish it first: paas databases upgrade " + string(a.Name) + " --finish")
+		WithFix("finish it first", "paas databases upgrade %s --finish", a.Name)
 }
 
 // The links that paas gives to services.

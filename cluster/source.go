@@ -147,7 +147,7 @@ func (s *Source) Validate() error {
 		return invalid.Because("the CA certificates are larger than 64 KiB")
 	case len(s.After) > 0 && s.Forge == ForgeNone:
 		return invalid.Because("waiting for CI checks needs the API of GitHub, GitLab or Gitea").
-			WithHint("pass a token that can read the repository through the API, or remove the checks with --after \"\"")
+			WithFlags("pass a token that can read the repository through the API, or remove the checks", `after=""`)
 	}
 	if err := s.Forge.Validate(); err != nil {
 		return err
@@ -186,7 +186,7 @@ func ParseSourceURL(text string) (*url.URL, error) {
 	port, err := strconv.ParseUint(u.Port(), 10, 16)
 	switch {
 	case hasPassword || u.User != nil && u.Scheme != "ssh":
-		return nil, invalid.Because("it contains credentials").WithHint("remove them, and pipe the token to --token -")
+		return nil, invalid.Because("it contains credentials").WithFlags("remove them, and pass the token separately", "token=-")
 	case u.User != nil && !sourceUserRE().MatchString(u.User.Username()):
 		return nil, invalid.Because("its user name is not valid")
 	case !sourceHostRE().MatchString(host) && net.ParseIP(host) == nil, u.Port() != "" && (err != nil || port == 0):

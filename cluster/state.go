@@ -94,7 +94,7 @@ func (s *State) App(name AppName) (*App, error) {
 	for a := range radix.Values(s.apps) {
 		names = append(names, string(a.Name))
 	}
-	return nil, e.WithNearest(string(name), names).WithHint("list them with: paas apps")
+	return nil, e.WithNearest(string(name), names).WithFix("list them", "paas apps")
 }
 
 // LookupApp returns an app, or nil. Unlike App, it does not search for similar names.
@@ -111,7 +111,7 @@ func (s *State) Release(app AppName, v ReleaseVersion) (*Release, error) {
 	if r, ok := radix.Get(s.releases, releaseKey(app, v)); ok {
 		return r, nil
 	}
-	return nil, NotFound("release", "app %s has no release %s", app, v).WithHint("list them with: paas releases -a " + string(app))
+	return nil, NotFound("release", "app %s has no release %s", app, v).WithFix("list them", "paas releases -a %s", app)
 }
 
 // Releases yields an app's releases, oldest first.
@@ -126,7 +126,7 @@ func (s *State) Build(id BuildID) (*Build, error) {
 			return b, nil
 		}
 	}
-	return nil, NotFound("build", "no build %s", Quote(string(id))).WithHint("list them with: paas builds")
+	return nil, NotFound("build", "no build %s", Quote(string(id))).WithFix("list them", "paas builds")
 }
 
 // Builds yields an app's builds, oldest first.
@@ -184,7 +184,7 @@ func (s *State) Node(id NodeID) (*Node, error) {
 	if n, ok := radix.Get(s.nodes, id); ok {
 		return n, nil
 	}
-	return nil, NotFound("node", "no node %s", Quote(string(id))).WithHint("list them with: paas nodes")
+	return nil, NotFound("node", "no node %s", Quote(string(id))).WithFix("list them", "paas nodes")
 }
 
 // Nodes yields all nodes by ID.
@@ -201,7 +201,7 @@ func (s *State) Domain(host Hostname) (*Domain, error) {
 	if d, ok := radix.Get(s.domains, string(host)); ok && d.Path == "" {
 		return d, nil
 	}
-	return nil, NotFound("domain", "no domain %s", Quote(string(host))).WithHint("list them with: paas domains")
+	return nil, NotFound("domain", "no domain %s", Quote(string(host))).WithFix("list them", "paas domains")
 }
 
 // Domains yields all domains by host name and path.
@@ -225,7 +225,7 @@ func (s *State) Token(id TokenID) (*Token, error) {
 	if t, ok := radix.Get(s.tokens, id); ok {
 		return t, nil
 	}
-	return nil, NotFound("token", "no token %s", Quote(string(id))).WithHint("list them with: paas token list")
+	return nil, NotFound("token", "no token %s", Quote(string(id))).WithFix("list them", "paas token list")
 }
 
 // Tokens yields all tokens by ID.

@@ -13,7 +13,7 @@ var templateRE = Pattern(`\$\$|\$\{([A-Za-z_][A-Za-z0-9_.-]*)\}|\$\{`)
 // stands for a dollar sign. Errors do not quote the text.
 func TemplateReferences(key string, text Redacted) (names []string, err error) {
 	invalid := Invalid("config_reference", "the value of %s is not valid", key).
-		WithHint("for example: paas config set 'API_URL:=https://${HOST}/api'")
+		WithFix("for example", "paas config set 'API_URL:=https://${HOST}/api'")
 	for _, m := range templateRE().FindAllStringSubmatch(text.Reveal(), -1) {
 		if m[0] == "${" {
 			return nil, invalid.Because("a reference has the form ${NAME}, and $$ stands for a dollar sign")
@@ -45,7 +45,7 @@ func ValidateReferences(config map[string]Secret, where string) error {
 		for _, name := range config[key].Refers {
 			if _, set := config[name]; !set && strings.Contains(name, ".") {
 				return Invalid("config_reference", "variable %s needs %s", key, name).Because("there is no such link %s", where).
-					WithHint("only an app's own variables can refer to its databases; list those: paas links")
+					WithFix("only an app's own variables can refer to its databases; list those", "paas links")
 			} else if !set {
 				return Invalid("config_reference", "variable %s needs %s", key, name).Because("it would not be set %s", where).
 					WithHint("set " + name + ", or first change or unset " + key)

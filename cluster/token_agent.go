@@ -46,7 +46,7 @@ func (t *Token) ValidateRestriction() error {
 		return Invalid("scope", "the token was not created").Because("the restriction %s requires the scope deploy", t.Restriction)
 	case t.Once || t.Session || t.Delegated():
 		return Invalid("scope", "the scope %s is only for API tokens", t.Restriction).
-			WithHint("create one: paas token create NAME --scope " + string(t.Restriction))
+			WithFix("create one", "paas token create NAME --scope %s", t.Restriction)
 	}
 	return nil
 }
@@ -55,5 +55,5 @@ func (t *Token) ValidateRestriction() error {
 func (r Restriction) Refusal(what string) *Error {
 	return Errorf(KindForbidden, "agent_scope", "permission denied for this token").
 		Because("its scope is %s, which cannot %s", r, what).
-		WithHint("ask a user to do it with their own login; see: paas help agents")
+		WithDetails("ask a user to do it with their own login", "paas help agents")
 }

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"fmt"
 	"net/netip"
 	"net/url"
 	"reflect"
@@ -202,7 +201,7 @@ func ParsePrefix(name, word string) (netip.Prefix, error) {
 	if err != nil || p.Addr().Is4In6() {
 		return netip.Prefix{}, Invalid(name, "%s is not a valid address", Quote(word)).
 			Because("it must be an IP address or a CIDR range").
-			WithHint(fmt.Sprintf("for example: --%s 192.0.2.7 or --%s 192.0.2.0/24,2001:db8::/32", name, name))
+			WithFlags("for example", name+"=192.0.2.7,192.0.2.0/24,2001:db8::/32")
 	}
 	return p.Masked(), nil
 }
@@ -247,7 +246,7 @@ func ParseRate(s string) (Rate, error) {
 	}
 	return Rate{}, Invalid("rate", "rate limit %s is not valid", Quote(s)).
 		Because("it must be 1 to %d requests followed by /s, /m or /h", maxRate).
-		WithHint("for example, 20 requests per second per IP address: --rate 20/s")
+		WithFlags("for example, 20 requests per second per IP address", "rate=20/s")
 }
 
 // String formats r for ParseRate. It returns "" for the zero Rate.
@@ -277,7 +276,7 @@ func (r Rate) validate() error {
 	}
 	if again, err := ParseRate(r.String()); err != nil || again != r {
 		return Invalid("rate", "a rate limit of %d requests per %v is not supported", r.Requests, r.Per).
-			WithHint("for example: --rate 20/s")
+			WithFlags("for example", "rate=20/s")
 	}
 	return nil
 }
@@ -289,7 +288,7 @@ func (t *TrafficRules) ValidateFor(of ProcessType) error {
 	case of != ProcessWeb:
 		return Invalid("traffic", "%s cannot have traffic rules", of).Because("only web receives requests")
 	case t.User != "" || t.PasswordHash != "":
-		return Invalid("traffic", "basic auth cannot be set in a release").WithHint("set it on the app: paas traffic set --basic-auth NAME")
+		return Invalid("traffic", "basic auth cannot be set in a release").WithFix("set it on the app", "paas traffic set --basic-auth NAME")
 	}
 	return t.Validate()
 }

@@ -60,12 +60,12 @@ func (p UpdatePolicy) Suits(app *App, image string) error {
 		return nil
 	case image == "":
 		return refused.Because("it does not run an image from a registry").
-			WithHint("an app that paas builds gets newer base images with: paas rebuild -a " + string(app.Name))
+			WithFix("an app that paas builds gets newer base images", "paas rebuild -a %s", app.Name)
 	case strings.Contains(image, "@"):
 		return refused.Because("its image is pinned to a digest").WithHint("deploy the image by its tag")
 	case app.Service != nil && p.Deploys():
 		return refused.Because("the images of managed databases are only reported").
-			WithHint("get an alert instead: paas updates set --policy notify -a " + string(app.Name))
+			WithFix("get an alert instead", "paas updates set --policy notify -a %s", app.Name)
 	case p == UpdatesPatch && len(version.Numbers) != 3:
 		return refused.Because("the tag of %s is not a version such as 1.2.3", image).
 			WithHint("use such a tag, or follow this one with the policy digest")

@@ -117,7 +117,7 @@ func (s *State) User(name UserName) (*User, error) {
 	for u := range radix.Values(s.users) {
 		names = append(names, string(u.Name))
 	}
-	return nil, e.WithNearest(string(name), names).WithHint("list them with: paas users")
+	return nil, e.WithNearest(string(name), names).WithFix("list them", "paas users")
 }
 
 // PasswordOf returns a user's password hash, or "" if there is no such user or no password. Unlike User, it takes the

@@ -43,7 +43,7 @@ func (id ClusterID) Validate() error {
 func (id TokenID) Validate() error {
 	if !tokenIDRE().MatchString(string(id)) {
 		return Invalid("token_id", "token ID %s is not valid", Quote(string(id))).
-			Because("an ID must be 12 lower-case hex digits").WithHint("list them with: paas token list")
+			Because("an ID must be 12 lower-case hex digits").WithFix("list them", "paas token list")
 	}
 	return nil
 }

@@ -114,9 +114,9 @@ func InSystemPath(p string) bool {
 func (n VolumeName) Validate() error {
 	if !appNameRE().MatchString(string(n)) {
 		return Invalid("volume_name", "volume name %s is not valid", Quote(string(n))).
-			Because("a name must be 1 to 40 lower-case letters, digits and dashes, start with a letter and end with " +
+			Because("a name must be 1 to 40 lower-case letters, digits and dashes, start with a letter and end with "+
 				"a letter or digit").
-			WithHint("try: paas volumes create data")
+			WithFix("for example", "paas volumes create data")
 	}
 	return nil
 }
@@ -173,7 +173,7 @@ func (s *State) Volume(app AppName, name VolumeName) (*Volume, error) {
 		names = append(names, string(v.Name))
 	}
 	e := NotFound("volume", "app %s has no volume %s", app, Quote(string(name)))
-	return nil, e.WithNearest(string(name), names).WithHint("list them with: paas volumes -a " + string(app))
+	return nil, e.WithNearest(string(name), names).WithFix("list them", "paas volumes -a %s", app)
 }
 
 // DestroyedOn returns the volumes whose data a node has to remove.
@@ -359,7 +359,7 @@ func (a *App) NoStandbyHas(v *Volume) error {
 	}
 	return Conflict("standby", "volume %s was not replaced", v.Name).
 		Because("it belongs to the primary, and the standby may still have the data").
-		WithHint(fmt.Sprintf("fail over to the standby: paas databases fail-over %s\n"+
-			"if both are lost: paas databases restore %[1]s NEW\n"+
-			"or discard the standby first: paas databases standby %[1]s off --accept-loss", a.Name))
+		WithFixes(NewFix("fail over to the standby", "paas databases fail-over %s", a.Name),
+			NewFix("if both are lost", "paas databases restore %s NEW", a.Name),
+			NewFix("or discard the standby first", "paas databases standby %s off --accept-loss", a.Name))
 }

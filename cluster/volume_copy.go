@@ -133,7 +133,7 @@ func (v *Volume) CancelAdvice() string {
 }
 
 func (v *Volume) rolledBack() *Error {
-	return Conflict("volume_used", "%s was rolled back", v.Operation()).WithHint("see: paas events -a " + string(v.App))
+	return Conflict("volume_used", "%s was rolled back", v.Operation()).WithDetails("", "paas events -a %s", v.App)
 }
 
 // missingForCopy returns an error if the app, the source or a node of the copy into v is gone.

@@ -72,7 +72,8 @@ func ParseJoinString(text string) (JoinString, error) {
 	text = strings.TrimSpace(text)
 	bad := func(why string) (JoinString, error) {
 		return JoinString{}, cluster.Invalid("join", "the join token is malformed").Because("%s", why).
-			WithHint("copy the whole token, in quotes: PAAS_JOIN='paas://…'\nor create a new one on a server: paas join create")
+			WithFixes(cluster.Fix{Text: "copy the whole token, in quotes: PAAS_JOIN='paas://…'"},
+				cluster.NewFix("or create a new one on a server", "paas join create"))
 	}
 	rest, ok := strings.CutPrefix(text, joinScheme)
 	if !ok || len(text) > maxJoinText {
@@ -162,7 +163,8 @@ func (j JoinString) verify(chain []*x509.Certificate, now time.Time) error {
 	})
 	stranger := cluster.Errorf(cluster.KindUnauthenticated, CodeStranger, "the host at that address does not belong "+
 		"to the join token's cluster").
-		WithHint("create a join token on a server of the intended cluster: paas join create\nthen check the address in it")
+		WithFixes(cluster.NewFix("create a join token on a server of the intended cluster", "paas join create"),
+			cluster.Fix{Text: "then check the address in it"})
 	if at < 0 {
 		return stranger.Because("none of its certificates matches the fingerprint in the join token")
 	}
@@ -186,5 +188,6 @@ func (j JoinString) verify(chain []*x509.Certificate, now time.Time) error {
 func clockError(c *x509.Certificate, now time.Time) error {
 	return cluster.Errorf(cluster.KindUnavailable, "clock", "the server's certificate has expired or is not yet valid").
 		Because("it is valid from %s to %s, and this host's time is %s", format.Minute(c.NotBefore), format.Minute(c.NotAfter), format.Minute(now)).
-		WithHint("set this host's clock: sudo timedatectl set-ntp true\nif it is correct, check the server's clock: paas doctor")
+		WithFixes(cluster.Fix{Text: "set this host's clock: sudo timedatectl set-ntp true"},
+			cluster.NewFix("if it is correct, check the server's clock", "paas doctor"))
 }

@@ -36,7 +36,7 @@ func drawSecret() (id cluster.TokenID, secret string) {
 func ParseToken(text string) (id cluster.TokenID, secret string, err error) {
 	if !tokenRE().MatchString(text) {
 		return "", "", cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is not valid").
-			Because("a token looks like paas_ID_SECRET").WithHint("log in again, or create a token with: paas token create")
+			Because("a token looks like paas_ID_SECRET").WithFix("log in again, or create a token", "paas token create")
 	}
 	public, secret, _ := strings.Cut(strings.TrimPrefix(text, tokenPrefix), "_")
 	return cluster.TokenID(public), secret, nil

@@ -35,11 +35,11 @@ func ParseUpload(now time.Time, files ...[]byte) (*Upload, error) {
 	}
 	if len(certs) == 0 {
 		return nil, refused("the files contain no certificate").
-			WithHint("pass the certificate and key in PEM format: paas certs add cert.pem key.pem")
+			WithFix("pass the certificate and key in PEM format", "paas certs add cert.pem key.pem")
 	}
 	if len(keys) == 0 {
 		return nil, refused("the files contain no private key").
-			WithHint("pass the certificate's private key: paas certs add cert.pem key.pem")
+			WithFix("pass the certificate's private key", "paas certs add cert.pem key.pem")
 	}
 	leaf, key := match(certs, keys)
 	if leaf == nil {

@@ -29,8 +29,8 @@ const minPassphrase = 8
 func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Writer) error {
 	if len(in.Passphrase) < minPassphrase {
 		return cluster.Invalid("passphrase", "the passphrase is too short").Because("it must have at least %d characters", minPassphrase).
-			WithHint("generate one: head -c 24 /dev/urandom | base64 > pass.txt\n" +
-				"then use it: paas backup create --passphrase-file pass.txt")
+			WithFixes(cluster.Fix{Text: "generate one: head -c 24 /dev/urandom | base64 > pass.txt"},
+				cluster.NewFix("then use it", "paas backup create --passphrase-file pass.txt"))
 	}
 	st, err := s.Store.Read(ctx) // what was acknowledged before now is in it
 	if err != nil {
@@ -97,8 +97,8 @@ func (a *saver) gather(ctx context.Context, st *cluster.State) (*cluster.State, 
 		if err := a.git.Sync(ctx, app.Name); err != nil {
 			return nil, nil, cluster.Errorf(cluster.KindUnavailable, "backup", "the backup failed").
 				Because("the git repository of %s cannot be fetched completely: %v", app.Name, err).
-				WithHint("check that all servers are up: paas nodes\n" +
-					"or omit --with-images to skip images and repositories").Wrap(err)
+				WithFixes(cluster.NewFix("check that all servers are up", "paas nodes"),
+					cluster.Fix{Text: "or omit --with-images to skip images and repositories"}).Wrap(err)
 		}
 	}
 	st = a.Store.State() // what no server has any more is not in it
@@ -112,8 +112,8 @@ func (a *saver) gather(ctx context.Context, st *cluster.State) (*cluster.State, 
 		if err != nil {
 			return nil, nil, cluster.Errorf(cluster.KindUnavailable, "backup", "the backup failed").
 				Because("the image %s cannot be fetched: %v", image.Repository, err).
-				WithHint("check that all servers are up: paas nodes\n" +
-					"or omit --with-images to skip images and repositories").Wrap(err)
+				WithFixes(cluster.NewFix("check that all servers are up", "paas nodes"),
+					cluster.Fix{Text: "or omit --with-images to skip images and repositories"}).Wrap(err)
 		}
 		there = append(there, image)
 	}

@@ -131,8 +131,8 @@ func noServerResponds(ctx context.Context, st *cluster.State) error {
 				_ = conn.Close() // the handshake was the test
 				return cluster.Conflict("backup", "nothing was restored").
 					Because("server %s of this cluster is still running at %s", n.Name, n.Address).
-					WithHint("if the cluster has lost quorum, run on that server: paas cluster recover\n" +
-						"otherwise stop it first; to test a restore, use a host that cannot reach the cluster")
+					WithFixes(cluster.NewFix("if the cluster has lost quorum, run on that server", "paas cluster recover"),
+						cluster.Fix{Text: "otherwise stop it first; to test a restore, use a host that cannot reach the cluster"})
 			}
 			return nil
 		})

@@ -119,7 +119,8 @@ func (l layout) ours() error {
 		return nil //nolint:nilerr // without an identity one is made, and a bad one is told about then
 	}
 	return cluster.Conflict("role", "the server cannot start from %s", l.dir).Because("it is the data directory of an agent").
-		WithHint("start the agent: paas agent --data " + l.dir + "\nor use another directory: --data DIR")
+		WithFixes(cluster.NewFix("start the agent", "paas agent --data %s", l.dir),
+			cluster.Fix{Text: "or use another directory: --data DIR"})
 }
 
 // joinTrust is what a server must have before it starts: files as they lie on the

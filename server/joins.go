@@ -34,18 +34,18 @@ type joinService struct {
 // CreateJoin implements api.JoinService.
 func (s *joinService) CreateJoin(ctx context.Context, in api.CreateJoin) (*api.NewJoin, error) {
 	if s.alone {
-		return nil, cluster.Conflict("alone", "the join token was not created").Because("this server listens on loopback, so " +
+		return nil, cluster.Conflict("alone", "the join token was not created").Because("this server listens on loopback, so "+
 			"other nodes cannot reach it").
-			WithHint("start it on a reachable address, as the first server of a cluster: paas server --data DIR --advertise IP")
+			WithFix("start it on a reachable address, as the first server of a cluster", "paas server --data DIR --advertise IP")
 	}
 	if in.Role != identity.RoleServer && in.Role != identity.RoleAgent {
 		return nil, cluster.Invalid("role", "the join token was not created").Because("the role must be server or agent").
-			WithHint("choose one: paas join create --role agent")
+			WithFix("choose one", "paas join create --role agent")
 	}
 	in.TTL = cmp.Or(in.TTL, defaultJoinLife)
 	if in.TTL < time.Minute || in.TTL > maxJoinLife {
 		return nil, cluster.Invalid("ttl", "join token lifetime %s is out of range", format.Days(in.TTL)).Because("it must be 1 minute to 7 days").
-			WithHint("for example: paas join create --ttl 1d")
+			WithFix("for example", "paas join create --ttl 1d")
 	}
 	return s.create(ctx, in)
 }
@@ -143,7 +143,7 @@ func (s *joinService) find(ctx context.Context, id cluster.TokenID, secret clust
 	}
 	if !identity.JoinMatches(j, secret) {
 		return nil, cluster.Errorf(cluster.KindUnauthenticated, "join", "the join token is not valid").
-			Because("it is unknown, revoked or expired").WithHint("create a new one on a server: paas join create")
+			Because("it is unknown, revoked or expired").WithFix("create a new one on a server", "paas join create")
 	}
 	return j, nil
 }
@@ -159,10 +159,10 @@ func (s *joinService) CheckJoin(ctx context.Context, in api.JoinCheck) error {
 	refused := cluster.Conflict("join", "this host cannot join the cluster")
 	switch {
 	case j.Used() || !time.Now().Before(j.ExpiresAt):
-		return refused.Because("the join token was used or has expired").WithHint("create a new one: paas join create")
+		return refused.Because("the join token was used or has expired").WithFix("create a new one", "paas join create")
 	case j.Server != (in.Role == identity.RoleServer):
 		return refused.Because("the join token is not for the role %s", in.Role).
-			WithHint("create one: paas join create --role " + in.Role.String())
+			WithFix("create one", "paas join create --role %s", in.Role.String())
 	}
 	address, err := cluster.ParseAddress("address", in.Address)
 	if err != nil {

@@ -51,9 +51,9 @@ func (l layout) errLost(file string) error {
 	}
 	return cluster.Conflict("state_missing", "the server cannot start from %s", l.dir).
 		Because("the directory belongs to a cluster, but %s is missing or empty; nothing was changed", file).
-		WithHint(back + "\n" +
-			"or move the directory aside, and restore a backup: paas server --restore URL\n" +
-			"or, if other servers are up, move it aside and join again: paas join create --role server")
+		WithFixes(cluster.Fix{Text: back},
+			cluster.NewFix("or move the directory aside, and restore a backup", "paas server --restore URL"),
+			cluster.NewFix("or, if other servers are up, move it aside and join again", "paas join create --role server"))
 }
 
 // IsNew reports whether a server would create a cluster in the data directory dir.

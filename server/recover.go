@@ -79,8 +79,8 @@ func CheckLost(ctx context.Context, dir string) error {
 	}
 	e := cluster.Conflict("not_lost", "nothing was recovered").
 		Because("%s of %d servers are responding: with this one they form a quorum, so no recovery is needed", strings.Join(there, ", "), voters)
-	return e.WithHint("start this server normally, and remove lost servers with: paas nodes remove NAME\n" +
-		"if the responding servers are unusable, add --force")
+	return e.WithFixes(cluster.NewFix("start this server normally, and remove lost servers", "paas nodes remove NAME"),
+		cluster.Fix{Text: "if the responding servers are unusable, add --force"})
 }
 
 // answerTime is how long a server may take to show its certificate.

@@ -44,11 +44,11 @@ func (r *Recipe) WithConnections(plan Plan, limit int) (Plan, error) {
 	switch {
 	case limit == 0:
 	case !r.LimitsConnections:
-		return plan, cluster.Invalid("plan", "the connection limit of %s cannot be changed", r.Kind).WithHint("omit --connections")
+		return plan, cluster.Invalid("plan", "the connection limit of %s cannot be changed", r.Kind).WithoutFlag("connections")
 	case limit < minConnections || limit > plan.mostConnections():
 		return plan, cluster.Invalid("plan", "a limit of %d connections is not possible", limit).
 			Because("plan %s allows %d to %d", plan, minConnections, plan.mostConnections()).
-			WithHint("set --connections in that range, or choose another --plan")
+			WithFixes(cluster.FlagFix("choose a number in that range", "connections=N"), cluster.FlagFix("or another plan", "plan=PLAN"))
 	}
 	plan.Connections = limit
 	return plan, nil

@@ -26,7 +26,7 @@ func (r *Recipe) WithExtensions(s cluster.Service, names []string) (cluster.Serv
 	var found []string
 	for _, name := range names {
 		if len(known) == 0 {
-			return s, cluster.Invalid("service_kind", "%s has no extensions", r.Kind).WithHint("omit --extensions")
+			return s, cluster.Invalid("service_kind", "%s has no extensions", r.Kind).WithoutFlag("extensions")
 		}
 		name = strings.ToLower(name)
 		i := slices.IndexFunc(known, func(k string) bool { return k == name || slices.Contains(r.Extensions[k].Aliases, name) })
@@ -46,7 +46,7 @@ func (r *Recipe) Dockerfile(s cluster.Service) (string, error) {
 		e, ok := r.Extensions[name]
 		if !ok {
 			return "", cluster.Conflict("service", "this version of paas cannot install the extension %s", name).
-				WithHint("upgrade the servers: paas cluster upgrade")
+				WithFix("upgrade the servers", "paas cluster upgrade")
 		}
 		packages += " " + e.Package
 		setup += "RUN " + strings.TrimSpace(e.Setup) + "\n"

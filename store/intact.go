@@ -22,7 +22,7 @@ func intact(path string) (err error) {
 	damaged := func(why any) error {
 		return cluster.Errorf(cluster.KindUnavailable, "store_damaged", "the cluster state cannot be read").
 			Because("%s is corrupt: %v", path, why).
-			WithHint("keep a copy of it, and restore the latest backup into a new directory: paas backup restore FILE --data DIR")
+			WithFix("keep a copy of it, and restore the latest backup into a new directory", "paas backup restore FILE --data DIR")
 	}
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil

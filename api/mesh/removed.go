@@ -19,7 +19,7 @@ const RemovedNotice = "paas: this node was removed from the cluster\n"
 
 // errRemoved is what a session with such a server ends with.
 var errRemoved = cluster.Errorf(cluster.KindForbidden, "removed", "the server rejected this node").
-	Because("it was removed from the cluster").WithHint("rejoin it with a new join token: paas join create")
+	Because("it was removed from the cluster").WithFix("rejoin it with a new join token", "paas join create")
 
 // WasRemoved reports whether a session ended because the node is no member any more.
 func WasRemoved(err error) bool {

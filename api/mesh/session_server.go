@@ -81,7 +81,7 @@ func (s *SessionServer) Node(id cluster.NodeID) (NodeCalls, error) {
 		return remoteNode{session.peer}, nil
 	}
 	return nil, cluster.Errorf(cluster.KindUnavailable, "node", "node %s is not connected", id).
-		WithHint("see which nodes are up with: paas nodes")
+		WithFix("see which nodes are up", "paas nodes")
 }
 
 // Serve runs the session of peer, whose certificate was checked, over conn until

@@ -95,7 +95,7 @@ func (a Actor) Need(role cluster.Role, app cluster.AppName) error {
 		return nil
 	case a.Restriction != "" && app != "" && role <= cluster.RoleDeveloper: // a hint must not lead to a wider scope
 		return cluster.Errorf(cluster.KindForbidden, "role", "permission denied for this token").Because("it has no access to %s", app).
-			WithHint(fmt.Sprintf("ask a user for a token for this app: paas token create NAME --scope %s --app %s", a.Restriction, app))
+			WithFix("ask a user for a token for this app", "paas token create NAME --scope %s --app %s", a.Restriction, app)
 	case a.User != "":
 		return a.requireUserRole(role, app)
 	}
@@ -113,7 +113,7 @@ func (a Actor) NeedProject(role cluster.Role, p cluster.Project) error {
 	}
 	return cluster.Errorf(cluster.KindForbidden, "role", "permission denied").
 		Because("this requires the role %s in project %s; your role is %s", role, p.Name, held).
-		WithHint(fmt.Sprintf("ask an owner to run: paas access add %s --role %s -p %s", a.User, role, p.Name))
+		WithFix("ask an owner for the role", "paas access add %s --role %s -p %s", a.User, role, p.Name)
 }
 
 // RoleIn returns a's role in a project.
@@ -152,14 +152,14 @@ func (a Actor) requireUserRole(role cluster.Role, app cluster.AppName) error {
 	held := a.EffectiveRights()
 	if !a.Personal && !a.GitOnly { // the token's scope may be the limit, and not its user's role
 		return e.Because("this requires the role %s; this token's role is %s", role, held.In(app)).
-			WithHint("use a token with a wider scope, which cannot exceed your own role: paas token create NAME --scope SCOPE")
+			WithFix("use a token with a wider scope, which cannot exceed your own role", "paas token create NAME --scope SCOPE")
 	}
 	if app == "" {
 		return e.Because("this requires the cluster-wide role %s; your role is %s", role, held).
-			WithHint(fmt.Sprintf("ask an owner to do it for you, or to give you that role in every app: paas users set %s --role %s", a.User, role))
+			WithFix("ask an owner to do it for you, or to give you that role in every app", "paas users set %s --role %s", a.User, role)
 	}
 	return e.Because("this requires the role %s in app %s; your role is %s", role, app, held.In(app)).
-		WithHint(fmt.Sprintf("ask an owner to run: paas access add %s --role %s -a %s", a.User, role, app))
+		WithFix("ask an owner for the role", "paas access add %s --role %s -a %s", a.User, role, app)
 }
 
 // requireTokenScope is Need for a token without a user. Its errors name scopes instead of roles.
@@ -171,11 +171,11 @@ func (a Actor) requireTokenScope(role cluster.Role, app cluster.AppName) error {
 	switch {
 	case a.Scope < scope:
 		return deny("scope", "its scope is %s, but this requires %s", a.Scope, scope).
-			WithHint("ask an owner for another token: paas token create NAME --scope " + scope.String())
+			WithFix("ask an owner for another token", "paas token create NAME --scope %s", scope.String())
 	case app == "":
 		return deny("app", "it is limited to specific apps, but this requires cluster-wide access").
-			WithHint("ask an owner for a cluster-wide token: paas token create NAME --scope " + scope.String())
+			WithFix("ask an owner for a cluster-wide token", "paas token create NAME --scope %s", scope.String())
 	}
 	return deny("app", "it is limited to other apps").
-		WithHint("ask an owner for a token for this app: paas token create NAME --app " + string(app))
+		WithFix("ask an owner for a token for this app", "paas token create NAME --app %s", app)
 }

@@ -2,7 +2,6 @@ package rest
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
@@ -19,11 +18,11 @@ func (r *Route) Allow(a Actor, app cluster.AppName) error {
 	switch {
 	case a.GitOnly && !strings.HasPrefix(r.Path, "/git/"):
 		return cluster.Errorf(cluster.KindForbidden, "scope", "permission denied for this token").
-			Because("an SSH key gives access only to git").WithHint("log in with: paas login URL")
+			Because("an SSH key gives access only to git").WithFix("log in", "paas login URL")
 	case a.Restriction != "" && !r.Public && r.Agents != cluster.RestrictionAgentRead && r.Agents != a.Restriction:
 		return a.Restriction.Refusal("call " + r.Name)
 	case a.Once && !r.Once:
-		return once.Because("a one-time token can only be used to log in").WithHint("exchange it with: paas login URL")
+		return once.Because("a one-time token can only be used to log in").WithFix("exchange it", "paas login URL")
 	case r.Once && !a.Once:
 		return once.Because("only a one-time token can be exchanged")
 	case r.Once, r.Own && a.Personal:
@@ -33,7 +32,7 @@ func (r *Route) Allow(a Actor, app cluster.AppName) error {
 	case r.Filtered && a.Personal:
 		return cluster.Errorf(cluster.KindForbidden, "role", "permission denied").
 			Because("this requires the role %s in the apps that it concerns; your role is %s", r.Role, a.EffectiveRights()).
-			WithHint(fmt.Sprintf("ask an owner to run: paas access add %s --role %s -a APP", a.User, r.Role))
+			WithFix("ask an owner for the role", "paas access add %s --role %s -a APP", a.User, r.Role)
 	case r.Filtered || !r.App:
 		app = ""
 	case r.Secrets && a.Protected[app] && a.May(r.Role, app):
@@ -68,7 +67,7 @@ func (g *gate) recheck(c echo.Context, e *entry) (stop func()) {
 				return
 			case cluster.KindUnauthenticated:
 				cancel(cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is no longer valid").
-					Because("it was revoked or has expired").WithHint("log in with: paas login URL"))
+					Because("it was revoked or has expired").WithFix("log in", "paas login URL"))
 				return
 			}
 		}

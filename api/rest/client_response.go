@@ -98,7 +98,7 @@ func (c *Client) unreachableError(ctx context.Context, err error) error {
 	if isWrongProtocol(err) {
 		return unavailable("no_server", "%s is not a paas server", c.base.Host).
 			Because("it does not serve the API; it may be an agent's port").
-			WithHint("use a server's address; to list the servers from a CLI that is logged in: paas cluster status")
+			WithFix("use a server's address; to list the servers from a CLI that is logged in", "paas cluster status")
 	}
 	switch {
 	case errors.Is(err, errNoResponse):
@@ -110,11 +110,11 @@ func (c *Client) unreachableError(ctx context.Context, err error) error {
 		return unavailable("tls_expired", "the certificate of the server at %s has expired or is not yet valid", c.base.Host).
 			Because("it is valid from %s to %s, and the local time is %s", format.Minute(invalid.Cert.NotBefore),
 				format.Minute(invalid.Cert.NotAfter), format.Minute(time.Now())).
-			WithHint("check the clock and the certificate: paas doctor")
+			WithFix("check the clock and the certificate", "paas doctor")
 	case errors.As(err, &verify), errors.As(err, &authority), errors.As(err, &hostname):
 		return unavailable("tls_pin", "the server at %s is not the one you logged in to", c.base.Host).
 			Because("its certificate was not signed by the cluster's internal CA").
-			WithHint("if the cluster was reinstalled, log in again: paas login URL")
+			WithFix("if the cluster was reinstalled, log in again", "paas login URL")
 	case errors.As(err, &record), errors.Is(err, http.ErrSchemeMismatch):
 		return unavailable("tls", "the server at %s does not use TLS", c.base.Host).WithHint("check the address and port")
 	}
@@ -136,7 +136,7 @@ func isWrongProtocol(err error) bool {
 // startHint returns the hint for an unreachable server. It suggests starting the server only if that is local.
 func (c *Client) startHint() string {
 	if ip, err := netip.ParseAddr(c.base.Hostname()); c.base.Hostname() == "localhost" || err == nil && ip.Unmap().IsLoopback() {
-		return "is the server running? start it with: paas up"
+		return "is the server running? start it: paas up"
 	}
 	return "check that the server is running and that no firewall blocks the port"
 }
@@ -146,7 +146,7 @@ func (c *Client) InterruptedError(ctx context.Context, err error) error {
 	err = c.unreachableError(ctx, err)
 	if e := (*cluster.Error)(nil); errors.As(err, &e) && e.Code == "unreachable" {
 		return cluster.Errorf(cluster.KindUnavailable, "broken", "lost the connection to the server at %s", c.base.Host).
-			Because("%s", RootCause(e.Err)).WithHint("check the result with: paas status").Wrap(e.Err)
+			Because("%s", RootCause(e.Err)).WithFix("check the result", "paas status").Wrap(e.Err)
 	}
 	return err
 }

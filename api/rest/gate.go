@@ -227,7 +227,7 @@ func (g *gate) unlisted(c echo.Context) error {
 func (g *gate) identify(r *http.Request) (Actor, error) {
 	challenge := func(reason string) error {
 		err := refuse(http.StatusUnauthorized, cluster.Errorf(cluster.KindUnauthenticated, "token",
-			"a valid token is required").Because("%s", reason).WithHint("log in with: paas login URL"))
+			"a valid token is required").Because("%s", reason).WithFix("log in", "paas login URL"))
 		scheme := `Bearer realm="paas"`
 		if strings.HasPrefix(r.URL.Path, "/git/") {
 			scheme = `Basic realm="paas"` // the only one that git knows

@@ -183,7 +183,7 @@ func (t *Throttle) limit(costs map[string]rate, try func() error) error {
 		err := refuse(http.StatusTooManyRequests,
 			cluster.Errorf(cluster.KindUnavailable, "throttled", "too many incorrect passwords or codes").
 				Because("try again in %s", wait).
-				WithHint("wait, or ask an owner for an invitation: paas users invite NAME"))
+				WithFix("wait, or ask an owner for an invitation", "paas users invite NAME"))
 		err.header.Set("Retry-After", strconv.Itoa(int(wait/time.Second)))
 		return err
 	}

@@ -3,6 +3,8 @@ package detect
 import (
 	"io/fs"
 	"slices"
+
+	"paas/cluster"
 )
 
 // ComposeFiles returns the names that Docker Compose looks for, in its order.
@@ -18,6 +20,7 @@ func composeError(fsys fs.FS) error {
 		return nil
 	}
 	return Failed("compose", "cannot deploy %s as one app", names[i]).Because("each Compose service is a separate app in paas").
-		WithHint("push it to a project instead: git remote remove paas && paas projects create NAME\n" +
-			"or, in the file's directory, see what it would create: paas plan\nthen deploy all services: paas apply")
+		WithFixes(cluster.Fix{Text: "push it to a project instead: git remote remove paas && paas projects create NAME"},
+			cluster.NewFix("or, in the file's directory, see what it would create", "paas plan"),
+			cluster.NewFix("then deploy all services", "paas apply"))
 }

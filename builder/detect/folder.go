@@ -47,7 +47,7 @@ func checkFolder(fsys fs.FS, dir, why string, choose func(dir string) string) er
 	apps := appFolders(fsys)
 	if len(apps) == 0 {
 		return e.Because("%s, and no other directory looks like an app", why).
-			WithHint("to use the root directory: paas apps update --folder \"\"")
+			WithFix("to use the root directory", "paas apps update --folder \"\"")
 	}
 	return e.Because("%s; %s", why, describeAppFolders(apps)).WithHint("choose another directory: " + choose(apps[0].quoted()))
 }
@@ -184,5 +184,5 @@ func (t tomlTable) rejectOtherKeys(folder string) {
 func nestedFolderError() error {
 	return FailedAt(ManifestFile, 0, "[build] folder is only valid at the root of the source tree").
 		Because("this paas.toml is already in the app directory").
-		WithHint("remove the line, or set the app directory: paas apps update --folder DIR")
+		WithFix("remove the line, or set the app directory", "paas apps update --folder DIR")
 }

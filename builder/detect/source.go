@@ -36,7 +36,7 @@ func FailedAt(file string, line int, format string, args ...any) *cluster.Error 
 	e := Failed(file, "%s: %s", where, fmt.Sprintf(format, args...))
 	switch file {
 	case ManifestFile, ProcFile, AppJSONFile: // a default hint, which callers may replace
-		return e.WithHint("see the file format: paas help " + strings.ToLower(file))
+		return e.WithFix("see the file format", "paas help %s", strings.ToLower(file))
 	}
 	return e
 }

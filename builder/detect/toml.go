@@ -44,7 +44,7 @@ func readTOML(file string) (tomlTable, error) {
 	values := map[string]any{}
 	if err := tomlfile.Decode(text, &values); err != nil {
 		if limit, ok := errors.AsType[*tomlfile.LimitError](err); ok {
-			return tomlTable{}, FailedAt(ManifestFile, limit.Line, "%s", limit.Reason).WithHint("see the file format: paas help paas.toml")
+			return tomlTable{}, FailedAt(ManifestFile, limit.Line, "%s", limit.Reason).WithFix("see the file format", "paas help paas.toml")
 		}
 		if p, ok := errors.AsType[toml.ParseError](err); ok {
 			line, hint := errorLine(text, p.Position), "fix the line; see the file format: paas help paas.toml"

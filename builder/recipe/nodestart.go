@@ -173,9 +173,8 @@ func (n *nodeApp) noStart() error {
 	e := detect.FailedAt("package.json", max(1, n.src.line("package.json", `"scripts"`)), "no start command found").
 		Because("it has no start script or main file, and no server.js, index.js or app.js was found")
 	if len(n.workspaces) > 0 && n.member == "" {
-		return e.WithHint("set the app directory: paas apps update --folder " + n.workspaces[0] +
-			"\nor start it from the root: add \"start\": \"npm start -w " + path.Base(n.workspaces[0]) +
-			"\" to the scripts in package.json")
+		return e.WithFixes(cluster.NewFix("set the app directory", "paas apps update --folder %s", n.workspaces[0]),
+			cluster.Fix{Text: "or start it from the root: add \"start\": \"npm start -w " + path.Base(n.workspaces[0]) + "\" to the scripts in package.json"})
 	}
 	return e.WithHint("add \"start\" to the scripts in package.json, or a Procfile with the line \"web: node server.js\"")
 }

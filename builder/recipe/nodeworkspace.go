@@ -67,13 +67,13 @@ func nodeWorkspace(src source, p packageJSON) (*workspace, error) {
 		for _, name := range append(platform.Files(), detect.ManifestFile, detect.ProcFile, detect.AptFile, ".profile") {
 			if detect.IsFile(src, path.Join(apps[0], name)) {
 				return nil, detect.Failed("folder", "the app is in %s", apps[0]).Because("its %s applies only to the app's directory", name).
-					WithHint("set that: paas apps update --folder " + path.Join(s.Place.Folder, apps[0]))
+					WithFix("set that", "paas apps update --folder %s", path.Join(s.Place.Folder, apps[0]))
 			}
 		}
 		return &workspace{root: src, member: apps[0]}, nil
 	}
 	return nil, detect.Failed("folder", "the workspace has several apps").Because("found %s", format.Excerpt(strings.Join(apps, ", "), 400)).
-		WithHint("deploy each as its own app, and choose one for this app: paas apps update --folder " + path.Join(s.Place.Folder, apps[0]))
+		WithFix("deploy each as its own app, and choose one for this app", "paas apps update --folder %s", path.Join(s.Place.Folder, apps[0]))
 }
 
 var (

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"paas/cluster"
@@ -33,6 +32,7 @@ func (in *Invocation) hintVersions(ctx context.Context, err error) error {
 		return err
 	}
 	// The change is in place, so that wrappers with an exit code or a log are kept.
-	e.Hint = strings.TrimSpace(fmt.Sprintf("%s\nnote: this CLI is version %s, and the server is %s", e.Hint, in.Version, server))
+	note := cluster.Fix{Text: fmt.Sprintf("note: this CLI is version %s, and the server is %s", in.Version, server)}
+	*e = *e.WithFixes(append(e.AllFixes(), note)...)
 	return err
 }

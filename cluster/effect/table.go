@@ -98,7 +98,7 @@ func Missing(err error) List {
 // ConfirmWith adds the command that confirms a change to a refusal of Terms.Check. It returns other errors as they are.
 func ConfirmWith(err error, command string) error {
 	if e, ok := errors.AsType[*cluster.Error](err); ok && Missing(err) != nil {
-		return e.WithHint("if that is intended, confirm it: " + command)
+		return e.WithFix("if that is intended, confirm it", "%s", command)
 	}
 	return err
 }

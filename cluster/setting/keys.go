@@ -104,7 +104,7 @@ func Find(name string) (Key, error) {
 		}
 		names = append(names, k.Name)
 	}
-	e := cluster.Invalid("cluster_setting", "there is no setting %s", cluster.Quote(name)).WithHint("list them: paas settings")
+	e := cluster.Invalid("cluster_setting", "there is no setting %s", cluster.Quote(name)).WithFix("list them", "paas settings")
 	return Key{}, e.WithNearest(name, names)
 }
 
@@ -128,7 +128,7 @@ func (k Key) Parse(text string) (value string, err error) {
 	}
 	if err != nil {
 		return "", cluster.Invalid("cluster_setting", "the value of %s is not valid", k.Name).Because("%v", err).
-			WithHint("for example: paas settings set " + k.Name + "=" + k.Example)
+			WithFix("for example", "paas settings set %s=%s", k.Name, k.Example)
 	}
 	return value, nil
 }

@@ -30,7 +30,7 @@ func ParseProxies(words []string) ([]netip.Prefix, error) {
 		if err != nil {
 			return nil, cluster.Invalid("trust-proxy", "invalid proxy %q", word).
 				Because("it must be an IP address, a CIDR range, or one of %s", strings.Join(names, ", ")).
-				WithHint("write it as --trust-proxy 192.0.2.10, --trust-proxy 10.0.0.0/8 or --trust-proxy " + names[0])
+				WithHint("write it as 192.0.2.10, 10.0.0.0/8 or " + names[0])
 		}
 		if prefix.Bits() == 0 {
 			return nil, cluster.Invalid("trust-proxy", "%s matches every address", word).

@@ -48,12 +48,12 @@ func (v Values) Validate() error {
 	for _, pair := range [][2]string{{ACMEKeyID, ACMEKey}, {ACMESecondKeyID, ACMESecondKey}} {
 		if (v[pair[0]] == "") != (v[pair[1]] == "") {
 			return cluster.Invalid("cluster_setting", "%s and %s must be set together", pair[0], pair[1]).
-				WithHint("set both: paas settings set " + pair[0] + "=ID " + pair[1] + "=FILE")
+				WithFix("set both", "paas settings set %s=ID %s=FILE", pair[0], pair[1])
 		}
 	}
 	if v[ACMESecond] != "" && v.Directory() == "" {
 		return cluster.Invalid("cluster_setting", "%s requires a primary CA", ACMESecond).
-			WithHint("configure one: paas settings set acme-email=ops@example.com")
+			WithFix("configure one", "paas settings set acme-email=ops@example.com")
 	}
 	return nil
 }

@@ -56,7 +56,7 @@ func Verify(trusted []Key, sums, signature string) (*Manifest, error) {
 	if len(trusted) == 0 {
 		return nil, cluster.Invalid("signature", "cannot verify the release's signature").
 			Because("this build of paas has no release key").
-			WithHint("trust your key on each node: paas install USER@HOST --release-key FILE")
+			WithFix("trust your key on each node", "paas install USER@HOST --release-key FILE")
 	}
 	key, sig, ok := parseSignature(signature)
 	if !ok {
@@ -65,7 +65,7 @@ func Verify(trusted []Key, sums, signature string) (*Manifest, error) {
 	}
 	if !slices.Contains(trusted, keyOf(key)) {
 		return nil, refused.Because("it was made with the untrusted key %s", ssh.FingerprintSHA256(key)).
-			WithHint("if the key is yours, trust it on each node: paas install USER@HOST --release-key FILE")
+			WithFix("if the key is yours, trust it on each node", "paas install USER@HOST --release-key FILE")
 	}
 	digest := sha512.Sum512([]byte(sums))
 	signed := ssh.Marshal(struct{ Namespace, Reserved, Hash, Digest string }{Namespace, "", "sha512", string(digest[:])})

@@ -76,7 +76,7 @@ func Scan(sizes map[string]int64) (*Index, error) {
 	case n == 0:
 		return nil, cluster.Invalid("catalog", "the repository has no templates").
 			Because("no file is named NAME.yaml, blueprints/NAME/docker-compose.yml or templates/compose/NAME.yaml").
-			WithHint("check the URL and the branch, and see the layouts: paas help templates")
+			WithFix("check the URL and the branch, and see the layouts", "paas help templates")
 	case n > MaxTemplates:
 		return nil, cluster.Invalid("catalog", "the repository has too many templates").
 			Because("it has %d, and the limit is %d", n, MaxTemplates).WithHint("split it into several catalogs")

@@ -218,5 +218,5 @@ func Refusal(t *api.Template) error {
 		return nil
 	}
 	return cluster.Invalid("template", "template %s is refused", t.Name).Because("%s", t.Reason).
-		WithHint("correct it in its repository, or look for another: paas templates --search WORDS")
+		WithFix("correct it in its repository, or look for another", "paas templates --search WORDS")
 }

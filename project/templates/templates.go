@@ -39,7 +39,7 @@ func Find(name string) (Template, error) {
 		}
 		names = append(names, t.Name)
 	}
-	e := cluster.NotFound("template", "no template %.60q", name).WithHint("list them with: paas templates")
+	e := cluster.NotFound("template", "no template %.60q", name).WithFix("list them", "paas templates")
 	return Template{}, e.WithNearest(name, names)
 }
 

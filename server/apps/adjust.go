@@ -24,7 +24,7 @@ func (s *processService) AdjustProcess(
 		}
 		if reasons := scheduler.NeverFits(st, cluster.Process{}.With(settings)); reasons != nil {
 			return nil, cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "%s was not resized: no node is large enough", t).
-				Because("%s", strings.Join(reasons, "; ")).WithHint("see the nodes' sizes with: paas nodes")
+				Because("%s", strings.Join(reasons, "; ")).WithFix("see the nodes' sizes", "paas nodes")
 		}
 		return command.AdjustProcess{By: s.By(ctx), App: name, Type: t, Settings: settings}, nil
 	})

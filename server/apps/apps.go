@@ -126,7 +126,7 @@ func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppNa
 	}
 	if confirm != name {
 		return cluster.Invalid("confirm", "app %s was not destroyed", name).Because("the confirmation does not match its name").
-			WithHint("repeat the name: paas apps destroy -a " + string(name) + " --confirm " + string(name))
+			WithFix("repeat the name", "paas apps destroy -a %s --confirm %s", name, name)
 	}
 	if !app.Destroying {
 		s.backups.SaveLast(ctx, name)

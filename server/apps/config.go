@@ -115,7 +115,7 @@ func unknownKey(app *cluster.App, key string) error {
 	if near := cluster.Nearest(key, slices.Sorted(maps.Keys(app.Config))); len(near) > 0 {
 		e = e.Because("nearest: %s", near[0])
 	}
-	return e.WithHint("list them with: paas config -a " + string(app.Name))
+	return e.WithFix("list them", "paas config -a %s", app.Name)
 }
 
 func (s *configService) ChangeConfig(ctx context.Context, name cluster.AppName, in api.ChangeConfig) (*api.DeployResult, error) {
@@ -160,8 +160,8 @@ func (s Decider) changes(by command.By, st *cluster.State, app *cluster.App, in 
 		}
 		if p := st.ProjectOf(app); old.Shared != 0 && p != nil && p.Config[key].Shared != 0 {
 			return nil, cluster.Conflict("config_key", "%s was not unset", key).Because("it is a shared variable of project %s", p.Name).
-				WithHint(fmt.Sprintf("override it: paas config set %s= -a %s\nor unset it for all apps: paas config unset %[1]s -p %[3]s",
-					key, app.Name, p.Name))
+				WithFixes(cluster.NewFix("override it", "paas config set %s= -a %s", key, app.Name),
+					cluster.NewFix("or unset it for all apps", "paas config unset %s -p %s", key, p.Name))
 		}
 	}
 	releaseplan.MarkOverrides(st, app, set)

@@ -113,7 +113,7 @@ func (s *processService) Scale(ctx context.Context, name cluster.AppName, in api
 // scaled computes the quantities that a request asks for.
 func scaled(st *cluster.State, app *cluster.App, in api.Scale) (map[cluster.ProcessType]int, error) {
 	if len(in.Changes) == 0 {
-		return nil, cluster.Invalid("scale", "no process type to scale").WithHint("try: paas scale web=2")
+		return nil, cluster.Invalid("scale", "no process type to scale").WithHint("for example: paas scale web=2")
 	}
 	out := map[cluster.ProcessType]int{}
 	for _, c := range in.Changes {
@@ -130,7 +130,7 @@ func scaled(st *cluster.State, app *cluster.App, in api.Scale) (map[cluster.Proc
 		}
 		if n < 0 || n > cluster.MaxReplicas {
 			return nil, cluster.Invalid("quantity", "%s cannot be scaled to %d", c.Type, n).
-				Because("the range is 0 to %d", cluster.MaxReplicas).WithHint("check the free capacity with: paas nodes")
+				Because("the range is 0 to %d", cluster.MaxReplicas).WithHint("check the free capacity: paas nodes")
 		}
 		out[c.Type] = n
 	}

@@ -44,5 +44,5 @@ func restartable(st *cluster.State, app *cluster.App, types []cluster.ProcessTyp
 		return nil
 	}
 	return cluster.Conflict("stopped", "app %s was not restarted", app.Name).Because("it is stopped").
-		WithHint("start it with: paas ps start -a " + string(app.Name))
+		WithFix("start it", "paas ps start -a %s", app.Name)
 }

@@ -68,7 +68,7 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 	if app.Service != nil && !onlyRemoves(in) {
 		return nil, cluster.Conflict("service", "the rules were not changed").
 			Because("%s is a database, and its connections do not pass the router", name).
-			WithHint("only linked apps and the addresses that a public port allows can connect; see: paas help ports")
+			WithDetails("only linked apps and the addresses that a public port allows can connect", "paas help ports")
 	}
 	early := info.Cached && st.Settings().FeatureLevel < cluster.LevelRecovery
 	if early {
@@ -143,7 +143,7 @@ func signInNotes(st *cluster.State, app *cluster.App, now, was cluster.TrafficRu
 		notes = append(notes, "routers cache no responses while the app requires sign-in")
 	}
 	if changed && len(app.Ports) > 0 {
-		notes = append(notes, "sign-in does not protect the app's public ports; list them with: paas ports")
+		notes = append(notes, "sign-in does not protect the app's public ports; list them: paas ports")
 	}
 	return notes
 }
@@ -159,14 +159,14 @@ func (s *trafficService) protect(
 		return "", nil
 	case rules.User == "":
 		return "", cluster.Invalid("user", "the password was not set").Because("basic auth requires a user name").
-			WithHint("for example: paas traffic set --basic-auth staging")
+			WithFix("for example", "paas traffic set --basic-auth staging")
 	case given == "":
 		made = cluster.Redacted(rand.Text())
 		given = made
 	case n < 8 || n > cluster.MaxPassword || !utf8.ValidString(given.Reveal()):
 		return "", cluster.Invalid("password", "the password was not set").
 			Because("it has %d characters; it must have 8 to %d", n, cluster.MaxPassword).
-			WithHint("omit it to generate one: paas traffic set --basic-auth " + rules.User)
+			WithFix("omit it to generate one", "paas traffic set --basic-auth %s", rules.User)
 	}
 	rules.PasswordHash, err = s.passwords.Hash(ctx, given)
 	return made, err

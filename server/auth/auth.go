@@ -20,7 +20,7 @@ func (s *tokenService) authenticate(ctx context.Context, bearer string) (rest.Ac
 		return rest.Actor{}, err
 	}
 	refused := cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is not valid").
-		Because("it is unknown, revoked or expired").WithHint("log in with: paas login URL")
+		Because("it is unknown, revoked or expired").WithFix("log in", "paas login URL")
 	if t := s.keyOfTicket(bearer); t != nil {
 		a := ActorOf(s.Store.State(), t)
 		a.GitOnly = true

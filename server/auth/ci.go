@@ -60,7 +60,7 @@ func (s *credentialService) grantDelegated(ctx context.Context, in api.CreateTok
 	t, err := s.grant(ctx, in)
 	if err == nil && t.Rule != "" {
 		return t, cluster.Errorf(cluster.KindForbidden, "scope", "permission denied for this token").
-			Because("a CI job cannot create CI rules or SSH keys").WithHint("log in with: paas login URL")
+			Because("a CI job cannot create CI rules or SSH keys").WithFix("log in", "paas login URL")
 	}
 	return t, err
 }
@@ -130,7 +130,7 @@ func (s *credentialService) verifiedRules(ctx context.Context, st *cluster.State
 		missing += " named " + format.Excerpt(name, 64)
 	}
 	var failure error = idtoken.Rejected("there is no %s for %s", missing, id.Repository()).
-		WithHint("see how to create one: paas help token allow")
+		WithFix("see how to create one", "paas help token allow")
 	for t := range st.Tokens() {
 		if t.CI == nil || !id.Concerns(t.CI) || name != "" && name != t.Name {
 			continue
@@ -169,7 +169,7 @@ func selectRule(st *cluster.State, rules []*cluster.Token, id *idtoken.Token, no
 	slices.Sort(reasons)
 	switch len(names) {
 	case 0:
-		return nil, idtoken.Rejected("%s", strings.Join(reasons, "; ")).WithHint("list the rules: paas token list --json")
+		return nil, idtoken.Rejected("%s", strings.Join(reasons, "; ")).WithFix("list the rules", "paas token list --json")
 	case 1:
 		return match, nil
 	}

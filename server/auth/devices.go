@@ -96,7 +96,7 @@ func (d *deviceService) pending(code string) (*device, error) {
 	if x == nil || x.token != "" || time.Now().After(x.until) {
 		return nil, cluster.NotFound("device", "no CLI login is pending for this code").
 			Because("the code has already been used or has expired").
-			WithHint("start the login again: paas login URL")
+			WithFix("start the login again", "paas login URL")
 	}
 	return x, nil
 }
@@ -145,5 +145,5 @@ func (d *deviceService) DeviceToken(_ context.Context, in api.DeviceSecret) (*ap
 		return &api.DeviceToken{Token: x.token}, nil
 	}
 	return nil, cluster.NotFound("device", "the login has expired").
-		Because("it was not approved in time, or the leader changed").WithHint("start it again: paas login URL")
+		Because("it was not approved in time, or the leader changed").WithFix("start it again", "paas login URL")
 }

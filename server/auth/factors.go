@@ -47,7 +47,7 @@ func (s *userService) caller(ctx context.Context, message string) (*cluster.User
 	actor := rest.ActorFrom(ctx)
 	if !actor.Personal {
 		return nil, cluster.Errorf(cluster.KindForbidden, "no_person", "%s", message).Because("this token does not belong to a user").
-			WithHint("log in as a user; ask an owner for an invitation: paas users invite NAME")
+			WithFix("log in as a user; ask an owner for an invitation", "paas users invite NAME")
 	}
 	st, err := s.ReadState(ctx)
 	if err != nil {

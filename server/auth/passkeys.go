@@ -211,7 +211,7 @@ func (s *userService) AddPasskey(ctx context.Context, in api.AddPasskey) error {
 	if providerOnly(u, actor) {
 		return cluster.Errorf(cluster.KindForbidden, "provider", "the passkey was not added").
 			Because("you sign in through the identity provider").
-			WithHint("to use a passkey as well, ask an owner for an invitation: paas users invite " + string(u.Name))
+			WithFix("to use a passkey as well, ask an owner for an invitation", "paas users invite %s", u.Name)
 	}
 	if u.Password != "" && !actor.Invited {
 		if err := s.checkPassword(ctx, u, in.Password, "the passkey was not added"); err != nil {

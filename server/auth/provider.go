@@ -33,7 +33,7 @@ func providerOf(st *cluster.State) (*cluster.Provider, error) {
 		return p, nil
 	}
 	return nil, cluster.NotFound("provider", "the cluster has no identity provider").
-		WithHint("set one: paas users provider set URL --client-id ID --client-secret SECRET --default viewer")
+		WithFix("set one", "paas users provider set URL --client-id ID --client-secret SECRET --default viewer")
 }
 
 // redirects returns the OIDC redirect URLs, one for each address of the dashboard.
@@ -85,7 +85,7 @@ func (s *userService) SetProvider(ctx context.Context, in api.SetProvider) (*api
 	if p.Default > cluster.RoleNone && len(p.Domains) == 0 && hasOpenSignup(p.Issuer) {
 		return nil, cluster.Invalid("domains", "the default role requires an email domain").
 			Because("anyone can create an account at %s", p.Name).
-			WithHint("for example: --default viewer --domain example.com")
+			WithFlags("for example", "default=viewer", "domain=example.com")
 	}
 	old := st.Provider()
 	switch {
@@ -132,7 +132,7 @@ func (s *userService) checkGitHub(ctx context.Context, p *cluster.Provider) erro
 	}
 	if secret == "" {
 		return cluster.Invalid("client_secret", "GitHub requires a client secret").
-			WithHint("generate one on the OAuth app's page, and pass it: --client-secret -")
+			WithFlags("generate one on the OAuth app's page, and pass it", "client-secret=-")
 	}
 	return s.provider.CheckGitHub(ctx, p, secret)
 }

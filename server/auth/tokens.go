@@ -56,7 +56,7 @@ func (s *tokenService) grant(ctx context.Context, in api.CreateToken) (t cluster
 	in.TTL = cmp.Or(in.TTL, defaultTokenLife)
 	if in.TTL < time.Minute || in.TTL > maxTokenLife {
 		return t, cluster.Invalid("ttl", "token lifetime %s is out of range", format.Days(in.TTL)).Because("it must be 1 minute to 366 days").
-			WithHint("choose a lifetime in that range: paas token create NAME --ttl 366d")
+			WithFix("choose a lifetime in that range", "paas token create NAME --ttl 366d")
 	}
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -66,7 +66,7 @@ func (s *tokenService) grant(ctx context.Context, in api.CreateToken) (t cluster
 	if !actor.EffectiveRights().Covers(cluster.ScopeRights(in.Scope, in.Apps)) {
 		return t, cluster.Errorf(cluster.KindForbidden, "scope", "the token was not created").
 			Because("it would have more permissions than you").
-			WithHint("request a narrower scope: paas token create NAME --scope SCOPE --app APP")
+			WithFix("request a narrower scope", "paas token create NAME --scope SCOPE --app APP")
 	}
 	// Only a caller with rights in an app may learn whether it exists.
 	for _, app := range in.Apps {
@@ -105,7 +105,7 @@ func checkTokenName(name string) error {
 	if name == "" || utf8.RuneCountInString(name) > 64 || control.PlainLine(name) != name ||
 		strings.ContainsRune(name, utf8.RuneError) {
 		return cluster.Invalid("token_name", "the token name is not valid").Because("a name must be 1 to 64 printable characters").
-			WithHint("name it after its purpose: paas token create --name ci")
+			WithFix("name it after its purpose", "paas token create --name ci")
 	}
 	return nil
 }
@@ -162,7 +162,7 @@ func (s *tokenService) RevokeToken(ctx context.Context, id cluster.TokenID) erro
 		return err
 	}
 	if !mayManage(ctx, t) {
-		return cluster.NotFound("token", "you have no token %s", id).WithHint("list yours with: paas token list")
+		return cluster.NotFound("token", "you have no token %s", id).WithFix("list yours", "paas token list")
 	}
 	return s.revoke(ctx, id)
 }

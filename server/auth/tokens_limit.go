@@ -29,7 +29,7 @@ func checkTokenLimit(st *cluster.State, t *cluster.Token) error {
 	}
 	return cluster.Errorf(cluster.KindConflict, "token_limit", "nothing was created").
 		Because("%s has reached the limit of %d tokens, sessions and login links", t.User, maxUserTokens).
-		WithHint("revoke some of those in: paas token list")
+		WithDetails("revoke some", "paas token list")
 }
 
 // trimSessions ends the oldest other session of a user who is over the limit. Refusing the new one would lock them out.

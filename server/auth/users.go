@@ -65,7 +65,7 @@ func (s *userService) CreateUser(ctx context.Context, in api.CreateUser) (*api.U
 	}
 	if u.Highest() == cluster.RoleNone {
 		return nil, cluster.Invalid("role", "user %s was not created", in.Name).Because("no role was given").
-			WithHint("choose a role: paas users invite " + string(in.Name) + " --role developer")
+			WithFix("choose a role", "paas users invite %s --role developer", in.Name)
 	}
 	return s.change(ctx, in.Name, command.CreateUser{By: s.By(ctx), User: u, Projects: in.Projects})
 }
@@ -123,8 +123,8 @@ func (s *userService) CreateSession(ctx context.Context, in api.CreateSession) (
 	}
 	if !right {
 		return nil, cluster.Errorf(cluster.KindUnauthenticated, rest.CodeWrongPassword, "sign-in failed").
-			Because("the user name or password is wrong").WithHint("if you forgot your password, ask an owner for a " +
-			"new invitation: paas users invite NAME")
+			Because("the user name or password is wrong").WithFix("if you forgot your password, ask an owner for a new invitation",
+			"paas users invite NAME")
 	}
 	u, err := st.User(in.User)
 	if err != nil {
@@ -170,7 +170,7 @@ func (s *userService) ChangePassword(ctx context.Context, in api.ChangePassword)
 	if providerOnly(u, actor) {
 		return cluster.Errorf(cluster.KindForbidden, "provider", "the password was not set").
 			Because("you sign in through the identity provider").
-			WithHint("to use a password as well, ask an owner for an invitation: paas users invite " + string(u.Name))
+			WithFix("to use a password as well, ask an owner for an invitation", "paas users invite %s", u.Name)
 	}
 	if u.Password != "" && !actor.Invited {
 		if err := s.checkPassword(ctx, u, in.Old, "the password was not changed"); err != nil {
@@ -198,5 +198,5 @@ func (s *tokenService) checkPassword(ctx context.Context, u *cluster.User, passw
 		return err
 	}
 	return cluster.Errorf(cluster.KindForbidden, rest.CodeWrongPassword, "%s", message).Because("the password is wrong").
-		WithHint("if you forgot it, ask an owner for a new invitation: paas users invite " + string(u.Name))
+		WithFix("if you forgot it, ask an owner for a new invitation", "paas users invite %s", u.Name)
 }

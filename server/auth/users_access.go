@@ -3,7 +3,6 @@ package auth
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -47,7 +46,7 @@ func accessTo(st *cluster.State, app cluster.AppName, now time.Time) []api.Acces
 func (s *userService) SetAccess(ctx context.Context, app cluster.AppName, name cluster.UserName, in api.SetAccess) (*api.Access, error) {
 	if in.Role == cluster.RoleNone {
 		return nil, cluster.Invalid("role", "access to app %s was not changed", app).Because("no role was given").
-			WithHint("to remove access: paas access remove " + string(name) + " -a " + string(app))
+			WithFix("to remove access", "paas access remove %s -a %s", name, app)
 	}
 	u, err := s.setRole(ctx, app, name, in.Role)
 	if err != nil {
@@ -61,7 +60,7 @@ func (s *userService) RemoveAccess(ctx context.Context, app cluster.AppName, nam
 	if u, err := st.User(name); err == nil && u.Apps[app] == cluster.RoleNone {
 		if p := st.ProjectOf(st.LookupApp(app)); p != nil && st.RoleInProject(name, *p) > u.Role {
 			return cluster.Conflict("role_covered", "%s keeps access to app %s", name, app).Because("they have a role in project %s", p.Name).
-				WithHint(fmt.Sprintf("revoke that role: paas access remove %s -p %s", name, p.Name))
+				WithFix("revoke that role", "paas access remove %s -p %s", name, p.Name)
 		}
 	}
 	_, err := s.setRole(ctx, app, name, cluster.RoleNone)

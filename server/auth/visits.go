@@ -3,7 +3,6 @@ package auth
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -40,7 +39,7 @@ func (s *userService) CreateVisit(ctx context.Context, in api.CreateVisit) (*api
 	if !st.MayVisit(session, app) {
 		return nil, cluster.Errorf(cluster.KindForbidden, "role", "you have no access to %s", in.App).
 			Because("you are signed in as %s, who has no role in this app", user).
-			WithHint(fmt.Sprintf("ask an owner to run: paas access add %s --role visitor -a %s", user, in.App))
+			WithFix("ask an owner for the role", "paas access add %s --role visitor -a %s", user, in.App)
 	}
 	origin, host := page.Scheme+"://"+page.Host, cluster.Hostname(page.Hostname())
 	rt, ports := signInRoute(st, in.App, page), s.WebPorts()

@@ -70,7 +70,7 @@ func (c *caller) Need(st *cluster.State, role cluster.Role, name cluster.AppName
 		return nil
 	}
 	return cmp.Or[error](c.actor.Need(role, name), cluster.Errorf(cluster.KindForbidden, "role", "permission denied").
-		Because("the name %s passed to another app during the request", name).WithHint("list your apps: paas apps"))
+		Because("the name %s passed to another app during the request", name).WithFix("list your apps", "paas apps"))
 }
 
 func (c *caller) NeedProject(st *cluster.State, role cluster.Role, name cluster.ProjectName) error {

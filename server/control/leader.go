@@ -39,7 +39,7 @@ func (p *Plane) AwaitLeader(ctx context.Context, d time.Duration) (Leader, error
 		case <-ctx.Done():
 			return Leader{}, cluster.Errorf(cluster.KindUnavailable, rest.CodeNoLeader, "the cluster has no leader right now").
 				Because("this server waited %s for one; a majority of servers must be up", d).
-				WithHint("check which servers are up, and try again; if most are permanently lost: paas cluster recover --help")
+				WithFix("check which servers are up, and try again; if most are permanently lost", "paas cluster recover --help")
 		}
 	}
 }

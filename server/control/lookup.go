@@ -39,7 +39,7 @@ func NodeNamed(st *cluster.State, name string) (cluster.NodeID, error) {
 	} else if near := cluster.Nearest(name, names); len(near) > 0 {
 		e = e.Because("nearest: %s", strings.Join(near, ", "))
 	}
-	return "", e.WithHint("list them with: paas nodes")
+	return "", e.WithFix("list them", "paas nodes")
 }
 
 // CheckProcessType returns an error unless t is a process type of app that can be scaled.
@@ -70,7 +70,7 @@ func CheckProcessType(st *cluster.State, app *cluster.App, t cluster.ProcessType
 		return e.WithHint("did you mean: " + near[0])
 	}
 	if app.Service != nil {
-		return e.Because("it is a %s database", app.Service.Kind).WithHint("see the available settings: paas databases --help")
+		return e.Because("it is a %s database", app.Service.Kind).WithFix("see the available settings", "paas databases --help")
 	}
 	return e.WithHint(AddTypeHint)
 }

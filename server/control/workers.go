@@ -58,7 +58,7 @@ func Explain(err error, refusal string, app cluster.AppName) error {
 		return err
 	}
 	return cluster.Conflict("data_backup", "%s", refusal).Because("%s", FailureText(err)).
-		WithHint("fix the problem and try again; for details, see: paas logs -a " + string(app))
+		WithDetails("fix the problem and try again", "paas logs -a %s", app)
 }
 
 // FailureText formats err as one short line for users. It returns "" for nil.

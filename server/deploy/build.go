@@ -78,7 +78,7 @@ func (s *Session) build(ctx context.Context, job buildpool.Job, tests Tests) (_ 
 		err = ferr
 	}
 	if e, ok := errors.AsType[*cluster.Error](err); ok && strings.HasSuffix(e.Message, "no start command found") && app.Project == nil && app.Child == nil {
-		err = e.WithHint(e.Hint + "\nor " + diagnosis.Hint(diagnosis.OfBuild(app, e.Message)))
+		err = e.WithFixes(e.AllFixes().Or(diagnosis.Hint(diagnosis.OfBuild(app, e.Message))...)...)
 	}
 	return result, err
 }

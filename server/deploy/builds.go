@@ -101,7 +101,7 @@ func (d *Deployer) CancelBuild(ctx context.Context, app cluster.AppName, id clus
 func buildOf(st *cluster.State, app cluster.AppName, id cluster.BuildID) (*cluster.Build, error) {
 	b, err := st.Build(id)
 	if err == nil && b.App != app {
-		return nil, cluster.NotFound("build", "app %.60q has no build %.60q", app, id).WithHint("list them with: paas builds")
+		return nil, cluster.NotFound("build", "app %.60q has no build %.60q", app, id).WithFix("list them", "paas builds")
 	}
 	return b, err
 }

@@ -23,7 +23,7 @@ func (d *Deployer) PromoteDeployment(ctx context.Context, app cluster.AppName, i
 	}
 	if c := canaryOf(st, x); c == nil || x.State != cluster.DeploymentRolling {
 		return cluster.Conflict("no_canary", "nothing to promote").Because("%s of app %s is not a canary", x.Release, app).
-			WithHint("list deployments with: paas deployments -a " + string(app))
+			WithFix("list deployments", "paas deployments -a %s", app)
 	}
 	by := d.By(ctx)
 	_, err = d.Store.Propose(ctx, command.ApplyPlan{By: by, Plan: cluster.Plan{Index: st.Index(),

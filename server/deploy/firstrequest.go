@@ -9,7 +9,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -108,7 +107,9 @@ func (d *Deployer) sendFirstRequest(ctx context.Context, st *cluster.State, rel 
 	for _, line := range fleet.Tail(log, fleet.CrashLogLines, fleet.CrashLogBytes) {
 		f.details = append(f.details, replica.Instance()+" | "+line)
 	}
-	f.details = append(f.details, strings.Split(diagnosis.OfRequest(st, st.LookupApp(rel.App), rel, log), "\n")...)
+	for _, fix := range diagnosis.OfRequest(st, st.LookupApp(rel.App), rel, log) {
+		f.details = append(f.details, fix.String())
+	}
 	return f
 }
 

@@ -142,7 +142,7 @@ func (s *Session) Conclude(ctx context.Context, failure error) error {
 		return e.WithHint("repeat the command, which continues that build")
 	}
 	return e.Because("the next leader finishes it and deploys the result").
-		WithHint(fmt.Sprintf("follow it: paas builds log %s -a %s", b.ID, b.App))
+		WithFix("follow it", "paas builds log %s -a %s", b.ID, b.App)
 }
 
 func (s *Session) settle(ctx context.Context, b *cluster.Build, failure error) error {

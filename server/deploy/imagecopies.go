@@ -165,7 +165,7 @@ func (c *imageCopies) tooFew(image cluster.Image, have, voters int, failed map[c
 	}
 	return cluster.Errorf(cluster.KindUnavailable, "image_copies", "the image is on only %d of %d servers; nothing was released", have, voters).
 		Because("%s", strings.Join(why, "; ")).
-		WithHint("a majority of servers must have the image; check which are up, then deploy again: paas nodes").
+		WithFix("a majority of servers must have the image; check which are up, then deploy again", "paas nodes").
 		Wrap(fmt.Errorf("copy image %s@%s", image.Repository, image.Digest))
 }
 

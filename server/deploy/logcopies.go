@@ -212,5 +212,5 @@ func (c *logCopier) unavailable(l endedLog, of string, err error) error {
 		why = "node " + control.NodeName(c.Store.State(), l.node) + " stores it and is not responding"
 	}
 	return cluster.Errorf(cluster.KindUnavailable, "log_away", "the log of %s is unavailable", of).Because("%s", why).
-		WithHint("check which servers are up, then try again: paas nodes").Wrap(err)
+		WithFix("check which servers are up, then try again", "paas nodes").Wrap(err)
 }

@@ -310,22 +310,20 @@ func (w *watcher) outcome(ctx context.Context, st *cluster.State, x *cluster.Dep
 	if f.Code == "rollout.unplaceable" {
 		kind = cluster.KindUnplaceable
 	}
-	e := cluster.Errorf(kind, f.Code, "%s", headline(st, x)).Because("%s", f.Message).WithHint(hint(w.app, f))
+	e := cluster.Errorf(kind, f.Code, "%s", headline(st, x)).Because("%s", f.Message)
 	log := w.lastLinesOf(ctx, x.ID, f)
-	switch fixes := diagnosis.OfDeployment(st, x, log); {
-	case len(fixes) == 0:
-	case fixes[0].Kind == api.FixVariables && fixes[0].Variables == nil: // nothing points to a cause
-		e.Hint += "\nor " + diagnosis.Hint(fixes)
-	default:
-		e.Hint = diagnosis.Hint(fixes) + "\nor " + e.Hint
+	all := cluster.Fixes{hint(w.app, f)}
+	if fixes := diagnosis.OfDeployment(st, x, log); len(fixes) > 0 && fixes[0].Kind == api.FixVariables && fixes[0].Variables == nil {
+		all = all.Or(diagnosis.Hint(fixes)...) // nothing points to a cause
+	} else {
+		all = diagnosis.Hint(fixes).Or(all...)
 	}
-	if advice := diagnosis.Advice(st, x, log); advice != "" {
-		e.Hint = advice + "\nor " + e.Hint
-	}
+	all = diagnosis.Advice(st, x, log).Or(all...)
 	if r, err := st.Release(x.App, x.Release); err == nil && r.RollbackOf != 0 && f.Code == codeReleaseFailed && f.ExitCode != 0 {
-		e.Hint = "if it refuses newer migrations, repeat the rollback with --skip-release-command\nor " + e.Hint
+		skip := cluster.FlagFix("if it refuses newer migrations, repeat the rollback without it", "skip-release-command")
+		all = cluster.Fixes{skip}.Or(all...)
 	}
-	return &loggedError{err: e, log: log}
+	return &loggedError{err: e.WithFixes(all...), log: log}
 }
 
 // tellRules says which requests the app answers since x ended, if that changed with it.
@@ -364,22 +362,23 @@ func headline(st *cluster.State, x *cluster.Deployment) string {
 	return fmt.Sprintf("%s; %s is still live", text, app.Current)
 }
 
-func hint(app cluster.AppName, f *cluster.Failure) string {
+func hint(app cluster.AppName, f *cluster.Failure) cluster.Fix {
 	switch f.Code {
 	case "rollout.unplaceable":
-		return "check the free capacity with: paas nodes"
+		return cluster.NewFix("check the free capacity", "paas nodes")
 	case "cancelled":
-		return "deploy again when you are ready: paas deploy -a " + string(app)
+		return cluster.NewFix("deploy again when you are ready", "paas deploy -a %s", app)
 	case codeReleaseFailed:
-		return "fix it and deploy again; see the full output with: paas releases output -a " + string(app)
+		return cluster.NewFix("fix it and deploy again; see the full output", "paas releases output -a %s", app)
 	case "release.interrupted":
-		return "check what the release command already did, then deploy again: paas deploy -a " + string(app)
+		return cluster.NewFix("check what the release command already did, then deploy again", "paas deploy -a %s", app)
 	}
 	if strings.Contains(f.Message, cluster.LacksCheckProgram) {
-		return "use a program that the image has, add it to the image, or check the port instead with healthcheck: {disable: true}"
+		return cluster.Fix{Text: "use a program that the image has, add it to the image, " +
+			"or check the port instead with healthcheck: {disable: true}"}
 	}
 	if advice := cluster.ListeningAdvice(f.Message); advice != "" {
-		return advice + ", and deploy again: paas deploy -a " + string(app)
+		return cluster.NewFix(advice+", and deploy again", "paas deploy -a %s", app)
 	}
-	return "fix it and deploy again; see the events with: paas events -a " + string(app)
+	return cluster.NewFix("fix it and deploy again; see the events", "paas events -a %s", app)
 }

@@ -63,7 +63,7 @@ func commandOf(st *cluster.State, app cluster.AppName, v cluster.ReleaseVersion)
 	if err != nil {
 		return nil, err
 	}
-	others := "list releases with: paas releases -a " + string(app)
+	others := "list releases: paas releases -a " + string(app)
 	if _, ok := r.Processes[cluster.ProcessRelease]; !ok {
 		return nil, cluster.NotFound("release_output", "%s of app %s has no output", v, app).
 			Because("it has no release command").WithHint(others)

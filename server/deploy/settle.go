@@ -142,7 +142,7 @@ func (w *settling) hopeless(ctx context.Context, st *cluster.State) error {
 	})
 	if f != nil {
 		e := cluster.Errorf(cluster.KindRolloutFailed, f.Code, "%s of app %s failed to start", f.Instance, w.app).Because("%s", f.Message).
-			WithHint(hint(w.app, f))
+			WithFixes(hint(w.app, f))
 		return &loggedError{err: e, log: w.crashLogs.Of(ctx, f.Node, f.Allocation)}
 	}
 	if w.onTheWay(st) {
@@ -159,7 +159,7 @@ func (w *settling) hopeless(ctx context.Context, st *cluster.State) error {
 	u := plan.Unplaced[i]
 	return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node has room for %s of app %s", fmt.Sprintf("%s.%d", u.Type, u.Slot), w.app).
 		Because("%s", strings.Join(u.Reasons, "; ")).
-		WithHint("running replicas keep serving, and the change is applied as soon as there is room; see: paas nodes")
+		WithDetails("running replicas keep serving, and the change is applied as soon as there is room", "paas nodes")
 }
 
 // onTheWay reports whether a replica comes up or ends on a node that is there.

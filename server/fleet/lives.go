@@ -42,7 +42,7 @@ func (l *lives) enter(node cluster.NodeID, process string, silent time.Duration)
 	if slices.Contains(l.over[node], process) {
 		return cluster.Conflict("two_processes", "this process cannot run as node %s", node).
 			Because("a newer process is running as that node, from a copy of the same data directory").
-			WithHint("stop one of them; a new node needs an empty data directory and a join token: paas join create")
+			WithFix("stop one of them; a new node needs an empty data directory and a join token", "paas join create")
 	}
 	if before := l.now[node]; before != "" && before != process {
 		l.over[node] = append(l.over[node], before)

@@ -39,7 +39,7 @@ func (w *drainWatch) run(ctx context.Context) error {
 			return nil
 		}
 		if !n.Draining {
-			return cluster.Conflict("not_draining", "node %s is not draining", n.Name).WithHint("start with: paas nodes drain " + n.Name)
+			return cluster.Conflict("not_draining", "node %s is not draining", n.Name).WithFix("start", "paas nodes drain %s", n.Name)
 		}
 		d := w.detail(st, n)
 		w.tell(st, d)
@@ -133,5 +133,6 @@ func unmoved(st *cluster.State, d *api.NodeDetail) error {
 	}
 	return cluster.Errorf(cluster.KindUnplaceable, "drain", "%s of node %s cannot be moved", format.Count(len(d.Replicas), "replica"), d.Name).
 		Because("%s", whyEach(d.Replicas)).
-		WithHint(hint + "\nto cancel the drain: paas nodes uncordon " + d.Name)
+		WithFixes(cluster.Fix{Text: hint},
+			cluster.NewFix("to cancel the drain", "paas nodes uncordon %s", d.Name))
 }

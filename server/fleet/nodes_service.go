@@ -157,7 +157,7 @@ func keepsQuorum(st *cluster.State, servers map[cluster.NodeID]store.Voting, n *
 	}
 	e := cluster.Conflict("quorum", "server %s cannot be removed", n.Name)
 	if voters == 0 {
-		return e.Because("it is the only voting server").WithHint("add another server first: paas join create --role server")
+		return e.Because("it is the only voting server").WithFix("add another server first", "paas join create --role server")
 	}
 	return e.Because("of the %d remaining voting servers, only %d are up, which is not a quorum", voters, up).
 		WithHint("bring the others back first, or remove those that are permanently lost")

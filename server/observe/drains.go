@@ -307,7 +307,7 @@ func (s *drainService) TestDrain(ctx context.Context, name cluster.DrainName) (*
 	answer, err := t.Send(ctx, t.Pack([]logdrain.Line{line}))
 	if err != nil {
 		return nil, cluster.Conflict("drain_target", "%s did not accept the test line", d.Address).Because("%v", err).
-			WithHint("fix the destination, or remove the drain and add it again: paas drains remove " + string(name))
+			WithFix("fix the destination, or remove the drain and add it again", "paas drains remove %s", name)
 	}
 	return &api.DrainTest{Name: name, Answer: answer, Took: time.Since(now)}, nil
 }

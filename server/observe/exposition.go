@@ -59,7 +59,7 @@ func (e *exposition) samples(ref string) (all []metric.SampleSet, err error) {
 	if ref != "" {
 		if n, err = e.Store.State().FindNode(ref); err != nil { // err would name other nodes
 			return nil, cluster.NotFound("node", "%.60q does not match exactly one node", ref).
-				WithHint("use the node's ID: paas nodes --json")
+				WithFix("use the node's ID", "paas nodes --json")
 		}
 	}
 	e.mu.Lock()

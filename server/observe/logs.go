@@ -89,14 +89,14 @@ func known(st *cluster.State, app *cluster.App, in mesh.LogsRequest) error {
 		if err := control.CheckProcessType(st, app, t); err != nil {
 			var e *cluster.Error
 			if errors.As(err, &e) && e.Code == "process_type" && e.Kind == cluster.KindNotFound && e.Hint == control.AddTypeHint {
-				return e.WithHint("list the replicas: paas ps -a " + string(app.Name))
+				return e.WithFix("list the replicas", "paas ps -a %s", app.Name)
 			}
 			return err
 		}
 	}
 	if in.Instance != "" && !in.Follow {
 		return cluster.NotFound("instance", "app %s has no replica %.60q", app.Name, in.Instance).
-			WithHint("list the replicas with: paas ps -a " + string(app.Name))
+			WithFix("list the replicas", "paas ps -a %s", app.Name)
 	}
 	return nil
 }

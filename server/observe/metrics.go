@@ -237,7 +237,7 @@ func (s *Metrics) Number(ctx context.Context, app cluster.AppName, query string)
 	}
 	if out.Error != "" {
 		return 0, cluster.Invalid("query", "the query failed").Because("%s", out.Error).
-			WithHint("test it first: paas metrics query -a " + string(app))
+			WithFix("test it first", "paas metrics query -a %s", app)
 	}
 	return oneNumber(out.Data.Type, out.Data.Result)
 }

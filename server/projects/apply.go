@@ -58,7 +58,7 @@ func (m *Manager) applyService(ctx context.Context, r *control.Report, name clus
 	app := p.st.Members(in.Project)[s.Name]
 	if app == nil || app.Name != name || app.Service != nil || s.Database != nil {
 		return nil, cluster.Conflict("plan_stale", "app %s is not service %s of project %s", name, s.Name, in.Project).
-			WithHint("review the new plan: paas plan")
+			WithFix("review the new plan", "paas plan")
 	}
 	if err := command.CheckLatest(app, &in.IfRelease); err != nil {
 		return nil, err
@@ -133,7 +133,7 @@ func (p *pass) release(ctx context.Context, s *service, in api.ApplyService) (*a
 	switch {
 	case s.uploads() && in.Source == nil:
 		return nil, cluster.Conflict("plan_stale", "%s must be built, but the request has no source", name).
-			WithHint("review the new plan: paas plan")
+			WithFix("review the new plan", "paas plan")
 	case s.Archive != nil:
 		src.Upload = &pipeline.Upload{Content: in.Source, Image: u.SourceDigest}
 	case s.Build != nil:
@@ -196,7 +196,7 @@ func (p *pass) runOnce(ctx context.Context, s *service) error {
 		i := slices.IndexFunc(results, func(r cluster.RunResult) bool { return r.Instance == run.Instance })
 		if i >= 0 && results[i].Status != cluster.RunSucceeded {
 			return false, cluster.Errorf(cluster.KindRolloutFailed, "job_failed", "service %s did not succeed", s.Name).
-				Because("it %s", results[i].Reason).WithHint(fmt.Sprintf("see its output: paas logs %s -a %s", run.Instance, name))
+				Because("it %s", results[i].Reason).WithFix("see its output", "paas logs %s -a %s", run.Instance, name)
 		}
 		return i >= 0, nil
 	})

@@ -89,7 +89,8 @@ func (p *pass) createDatabase(ctx context.Context, s *service) error {
 		if left, err := p.st.Volume(in.Name, service.Volume()); err == nil {
 			if in.Reuse = db.Reuse || !left.Written; !in.Reuse { // an interrupted creation leaves an empty volume
 				return cluster.Conflict("volume_exists", "an earlier database %s has left its data in volume %s", in.Name, left.Name).
-					WithHint(fmt.Sprintf("to keep that data, add reuse: true to x-paas.managed\nor destroy it: paas volumes destroy %s -a %s", left.Name, in.Name))
+					WithFixes(cluster.Fix{Text: "to keep that data, add reuse: true to x-paas.managed"},
+						cluster.NewFix("or destroy it", "paas volumes destroy %s -a %s", left.Name, in.Name))
 			}
 		}
 	}
@@ -153,9 +154,9 @@ func checkDatabase(app *cluster.App, want *api.ServiceDatabase) error {
 		return refused.Because("it is %s, and its kind and cache mode are fixed", have).WithHint("add a service with another name")
 	case want.Version != "" && want.Version != have.Version:
 		return refused.Because("it is %s, and the file names version %.20s", have, want.Version).
-			WithHint(fmt.Sprintf("name version %s in the file, or upgrade it first: paas databases upgrade %s", have.Version, app.Name))
+			WithFix(fmt.Sprintf("name version %s in the file, or upgrade it first", have.Version), "paas databases upgrade %s", app.Name)
 	case len(missing) > 0:
-		return refused.Because("it lacks %.100s", strings.Join(missing, " and ")).WithHint("add extensions first: paas databases upgrade --help")
+		return refused.Because("it lacks %.100s", strings.Join(missing, " and ")).WithFix("add extensions first", "paas databases upgrade --help")
 	}
 	return nil
 }

@@ -28,12 +28,13 @@ func (p *pass) resolveDirectories(s *service, have []mount) error {
 			s.dropSeeds(m.Path)
 			p.note(s, "volumes", "to copy files into it: paas cp --help", "volume %s keeps its own data, and gets no local files", m.Volume)
 		case m.Undelivered != "":
-			return cluster.Invalid("project", "%.300s", m.Undelivered).WithHint(fmt.Sprintf(
-				"copy it into the image with a Dockerfile, or mount the named volume %s:%s and fill it: paas cp --help", m.Volume, m.Path))
+			return cluster.Invalid("project", "%.300s", m.Undelivered).
+				WithFix(fmt.Sprintf("copy it into the image with a Dockerfile, or mount the named volume %s:%s and fill it", m.Volume, m.Path),
+					"paas cp --help")
 		case p.hasUnsavedCopy(s, m.Path, have):
 			return cluster.Conflict("project", "a volume at %s would replace the files that the running replica has written there", m.Path).
-				WithHint("if the service only reads the directory, add :ro; otherwise save the files with paas cp, and stop it first: " +
-					"paas ps stop -a " + string(s.plan.App))
+				WithFix("if the service only reads the directory, add :ro; otherwise save the files with paas cp, and stop it first",
+					"paas ps stop -a %s", s.plan.App)
 		}
 	}
 	return nil

@@ -68,7 +68,7 @@ func selectApps(
 		} else if name = cmp.Or(name, app.Project.Name); name != app.Project.Name {
 			return nil, cluster.Invalid("project", "nothing was exported").
 				Because("%s belongs to project %s, and a file holds one project", n, app.Project.Name).
-				WithHint("export that project: paas export -p " + string(app.Project.Name))
+				WithFix("export that project", "paas export -p %s", app.Project.Name)
 		}
 	}
 	for _, other := range others {
@@ -83,7 +83,7 @@ func selectApps(
 	apps = slices.AppendSeq(apps, maps.Values(st.Members(out.Project.Name)))
 	if len(apps) == 0 {
 		return nil, cluster.NotFound("project", "there is nothing to export").
-			Because("%s", cmp.Or(strings.Join(out.Notes, "; "), "no app matches")).WithHint("list the apps: paas apps")
+			Because("%s", cmp.Or(strings.Join(out.Notes, "; "), "no app matches")).WithFix("list the apps", "paas apps")
 	}
 	slices.SortFunc(apps, func(a, b *cluster.App) int { return cmp.Compare(a.Name, b.Name) })
 	return apps, out.Project.Name.Validate()

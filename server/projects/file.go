@@ -26,7 +26,7 @@ func filePurpose(name cluster.ProjectName) string { return "project/" + string(n
 func checkFile(f *api.ProjectFile) error {
 	if text, _ := json.Marshal(f); len(text) > maxFileBytes { // strings always encode
 		return cluster.Invalid("project", "the Compose file is too large to store").Because("the limit is %d KiB", maxFileBytes>>10).
-			WithHint("save it, and apply it from its directory: paas apply")
+			WithFix("save it, and apply it from its directory", "paas apply")
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func (r records) ProjectFile(ctx context.Context, name cluster.ProjectName) (*ap
 	}
 	if p.File.Box == nil {
 		return nil, cluster.NotFound("compose", "project %s has no stored file", name).Because("it was not pasted or installed from a template").
-			WithHint("describe it as a Compose file: paas export -p " + string(name))
+			WithFix("describe it as a Compose file", "paas export -p %s", name)
 	}
 	text, err := r.Sealer.Open(p.File, filePurpose(name))
 	if err != nil {

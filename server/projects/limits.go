@@ -18,7 +18,7 @@ const (
 
 // checkSize refuses a project whose plan would take much time or memory.
 func checkSize(in api.Project) error {
-	refused := cluster.Invalid("project", "the project is too complex").WithHint("simplify it, or split it; see: paas help compose")
+	refused := cluster.Invalid("project", "the project is too complex").WithDetails("simplify it, or split it", "paas help compose")
 	references, expanded := 0, 0
 	for _, s := range in.Services {
 		if max(len(s.Mounts), len(s.Files), len(s.Links), len(s.Networks), len(s.Domains), len(s.Paths), len(s.Ports)) > maxListed {

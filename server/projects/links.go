@@ -2,7 +2,6 @@ package projects
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"paas/api"
@@ -80,7 +79,7 @@ func (p *pass) followers(s *service, refs *datarefs.Resolver, have datarefs.Valu
 			case slices.Contains(inFile, key):
 			case additional, slices.Contains(old.Variables(), key): // an apply creates no additional database
 				return nil, cluster.Conflict("link", "%s cannot move to %s", l.variable, l.to.Name).Because("%s would stay with %s", key, old.To).
-					WithHint(fmt.Sprintf("once that database exists, move all variables first: paas link %s %s --replace", app.Name, l.to.Name))
+					WithFix("once that database exists, move all variables first", "paas link %s %s --replace", app.Name, l.to.Name)
 			default:
 				all[key] = value
 			}

@@ -76,7 +76,7 @@ func (p *pass) checkApp(s *service) error {
 		}
 		if p.st.HasData(s.App) {
 			return refused.Because("x-paas.app names the destroyed app %s", s.App).
-				WithHint(fmt.Sprintf("to return to the data of %s, first run: paas apps destroy %s", s.App, name))
+				WithHint(fmt.Sprintf("to return to the data of %s, first destroy the app: paas apps destroy %s", s.App, name))
 		}
 		return refused.Because("x-paas.app names %s", s.App).WithHint(fmt.Sprintf("rename the app first: paas apps rename %s -a %s", s.App, name))
 	}

@@ -168,7 +168,7 @@ func applicable(plan *api.ProjectPlan, id string) error {
 	switch {
 	case id != "" && !plan.Within(id):
 		return cluster.Conflict("plan_stale", refusal).Because("the cluster or the file has changed since plan %.20s", id).
-			WithHint("review the new plan: paas plan")
+			WithFix("review the new plan", "paas plan")
 	case len(plan.Refusals) > 0:
 		first := plan.Refusals[0]
 		return cluster.Invalid("plan_refused", refusal).Because("%s: %s", first.Service, first.Text).
@@ -177,7 +177,7 @@ func applicable(plan *api.ProjectPlan, id string) error {
 		first := plan.Verdict.Unplaced[0]
 		return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", refusal).
 			Because("no node has room for %s.%d of %s", first.Type, first.Slot, first.App).
-			WithHint("lower its memory reservation, or add a node: paas join create")
+			WithFix("lower its memory reservation, or add a node", "paas join create")
 	}
 	return nil
 }

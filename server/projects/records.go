@@ -3,7 +3,6 @@ package projects
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -147,7 +146,7 @@ func (r records) UpdateProject(ctx context.Context, name cluster.ProjectName, in
 	if in.Remove != "" {
 		if app := st.LookupApp(in.Remove); app == nil || app.Project == nil || app.Project.Name != name {
 			return nil, cluster.NotFound("project", "project %s has no app %s", name, cluster.Quote(string(in.Remove))).
-				WithHint("list its apps: paas projects info " + string(name))
+				WithFix("list its apps", "paas projects info %s", name)
 		}
 		changes = append(changes, command.LeaveProject{By: r.By(ctx), App: in.Remove})
 	}
@@ -174,7 +173,7 @@ func (r records) DestroyProject(ctx context.Context, name, confirm cluster.Proje
 	}
 	if confirm != name {
 		return cluster.Invalid("confirm", "project %s was not destroyed", name).Because("the confirmation does not match its name").
-			WithHint(fmt.Sprintf("repeat the name: paas projects destroy %s --confirm %[1]s", name))
+			WithFix("repeat the name", "paas projects destroy %s --confirm %s", name, name)
 	}
 	if _, err := releaseplan.Simulate(st, command.DestroyProject{By: r.By(ctx), Name: name, Data: data}); err != nil {
 		return err
@@ -243,7 +242,7 @@ func (r records) SetProjectAccess(
 ) (*api.Access, error) {
 	if in.Role == cluster.RoleNone {
 		return nil, cluster.Invalid("role", "access to the project was not changed").Because("no role was given").
-			WithHint("to remove access: paas access remove NAME -p PROJECT")
+			WithFix("to remove access", "paas access remove NAME -p PROJECT")
 	}
 	if err := r.setRole(ctx, name, user, in.Role); err != nil {
 		return nil, err

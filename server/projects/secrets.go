@@ -140,8 +140,8 @@ func (p *pass) firstValue(s *service, name string, v api.ServiceVariable) (clust
 		if !p.inFile(from) && v.Value == "" {
 			return "", cluster.Conflict("project", "%s cannot be generated", name).
 				Because("app %s of project %s has that secret, and is not in this file", from.Name, p.project.Name).
-				WithHint(fmt.Sprintf("to share it, keep service %s in the file, or set %s in .env\n"+
-					"if this is another project, give it its own name: paas plan -p NAME", from.Project.Service, name))
+				WithFixes(cluster.Fix{Text: fmt.Sprintf("to share it, keep service %s in the file, or set %s in .env", from.Project.Service, name)},
+					cluster.NewFix("if this is another project, give it its own name", "paas plan -p NAME"))
 		}
 		shared, err := p.secretsOf(from)
 		return cmp.Or(v.Value, stored, shared[name]), err
@@ -208,7 +208,7 @@ func (p *pass) checkNoOldData(name string) error {
 			if err == nil && v.Written && isOfEarlierApp(v, p.before.LookupApp(m.Owner)) {
 				return cluster.Conflict("project", "%s cannot be generated", name).
 					Because("volume %s of the destroyed app %s has data that may need the old value", v.Name, v.App).
-					WithHint(fmt.Sprintf("set %s in .env, or start without the data: paas volumes destroy %s -a %s", name, v.Name, v.App))
+					WithFix(fmt.Sprintf("set %s in .env, or start without the data", name), "paas volumes destroy %s -a %s", v.Name, v.App)
 			}
 		}
 	}

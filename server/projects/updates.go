@@ -19,7 +19,7 @@ func (p *pass) setUpdates(s *service) error {
 	if s.Updates.Checks() {
 		if c.FileImage = s.Image; s.Image == "" {
 			return cluster.Invalid("updates", "the service cannot have an update policy").Because("it has no image from a registry").
-				WithHint("remove the key; a managed database gets alerts with: paas updates set --policy notify -a " + string(app.Name))
+				WithFix("remove the key; a managed database gets alerts", "paas updates set --policy notify -a %s", app.Name)
 		}
 	}
 	if was := u.Settings.WithDefaults().Policy; was != c.Settings.Policy {

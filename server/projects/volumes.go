@@ -231,8 +231,8 @@ func (p *pass) checkNotShadowed(s *service, m mount) error {
 		return nil
 	}
 	return cluster.Conflict("project", "local files would replace volume %s at %s", m.Volume, m.Path).Because("the volume has data").
-		WithHint(fmt.Sprintf("to keep it, mount %s:%s; to use the files, detach it first: paas volumes detach %[1]s -a %[3]s",
-			m.Volume, m.Path, m.Owner))
+		WithFix(fmt.Sprintf("to keep it, mount %s:%s; to use the files, detach it first", m.Volume, m.Path),
+			"paas volumes detach %s -a %s", m.Volume, m.Owner)
 }
 
 // quantities returns the replica counts that must change. A count that the file leaves open stays as it is, and an

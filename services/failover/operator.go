@@ -1,10 +1,6 @@
 package failover
 
-import (
-	"fmt"
-
-	"paas/cluster"
-)
+import "paas/cluster"
 
 // TakeOver returns the phase that starts a failover which a user has asked for. From PairEnding that is PairAlone:
 // the caller takes that step and asks again.
@@ -15,9 +11,8 @@ func TakeOver(name cluster.AppName, p *cluster.Pair, acceptLoss bool) (cluster.P
 	case !acceptLoss:
 		return "", cluster.Conflict("standby", "the standby of %s did not take over", name).
 			Because("it is not in sync and may be missing commits").
-			WithHint(fmt.Sprintf("check since when: paas events -a %s\n"+
-				"wait for it, or power off the primary's node and accept the loss: paas databases fail-over %[1]s "+
-				"--accept-loss", name))
+			WithFixes(cluster.NewFix("check since when", "paas events -a %s", name),
+				cluster.NewFix("wait for it, or power off the primary's node and accept the loss", "paas databases fail-over %s --accept-loss", name))
 	case p.Phase == cluster.PairPromoting, p.Phase == cluster.PairUnconfirmed: // the standby may be a stopped former primary
 		return cluster.PairPromoting, nil
 	case p.Phase == cluster.PairEnding:
@@ -32,13 +27,12 @@ func MayRemove(name cluster.AppName, p *cluster.Pair, primaryRuns, acceptLoss bo
 	switch {
 	case p.Phase.ChangesPrimary():
 		return refused.Because("a failover is in progress").
-			WithHint(fmt.Sprintf("wait for it: paas databases info %s\n"+
-				"if the new primary is lost, start its node, or fail back: paas databases fail-over %[1]s "+
-				"--accept-loss", name))
+			WithFixes(cluster.NewFix("wait for it", "paas databases info %s", name),
+				cluster.NewFix("if the new primary is lost, start its node, or fail back", "paas databases fail-over %s --accept-loss", name))
 	case !primaryRuns && !acceptLoss:
 		return refused.Because("the primary is not running, so the standby may be the only copy").
-			WithHint(fmt.Sprintf("promote the standby first: paas databases fail-over %s --accept-loss\n"+
-				"or stop it anyway: paas databases standby %[1]s off --accept-loss", name))
+			WithFixes(cluster.NewFix("promote the standby first", "paas databases fail-over %s --accept-loss", name),
+				cluster.NewFix("or stop it anyway", "paas databases standby %s off --accept-loss", name))
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func (c SetAlertRule) apply(d *cluster.Draft) (Outcome, error) {
 	if c.Rule.Name == cluster.AlertNoMetrics {
 		return Outcome{}, cluster.Conflict("alert", "%s was not replaced", c.Rule.Name).
 			Because("it fires when metrics are unavailable, so it cannot be based on a query").
-			WithHint("choose another name, or turn it off: paas alerts off " + string(c.Rule.Name))
+			WithFix("choose another name, or turn it off", "paas alerts off %s", c.Rule.Name)
 	}
 	was, there := d.State().OwnAlertRule(c.Rule.Name)
 	if there && *was == c.Rule {
@@ -34,7 +34,7 @@ func (c SetAlertRule) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if n := len(d.State().AlertRules()); !there && n >= maxAlertRules {
 		return Outcome{}, cluster.Conflict("alert", "rule %s was not added", c.Rule.Name).
-			Because("the limit is %d rules", n).WithHint("remove one: paas alerts remove NAME")
+			Because("the limit is %d rules", n).WithFix("remove one", "paas alerts remove NAME")
 	}
 	d.PutAlertRule(c.Rule)
 	c.record(d, cluster.Event{Action: "alert.set", Target: string(c.Rule.Name)}, c.Rule.Name, c.Rule.Query)
@@ -92,7 +92,7 @@ func (c RemoveAlertRule) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if own, there := d.State().OwnAlertRule(c.Name); !there || own.Query == "" {
 		return Outcome{}, cluster.Conflict("alert", "rule %s was not removed", c.Name).
-			Because("it is a built-in rule").WithHint("turn it off: paas alerts off " + string(c.Name))
+			Because("it is a built-in rule").WithFix("turn it off", "paas alerts off %s", c.Name)
 	}
 	d.RemoveAlertRule(c.Name)
 	c.event(d, cluster.Event{Action: "alert.removed", Target: string(c.Name), Text: "alert rule " + string(c.Name) + " removed"})
@@ -123,7 +123,7 @@ func (c SetAlertTarget) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if count >= maxAlertTargets {
 		return Outcome{}, cluster.Conflict("alert_target", "notification channel %s was not added", t.Name).
-			Because("the limit is %d channels", count).WithHint("remove one: paas alerts targets remove NAME")
+			Because("the limit is %d channels", count).WithFix("remove one", "paas alerts targets remove NAME")
 	}
 	t.CreatedAt, t.CreatedBy, t.DeploysNotified = c.At, c.Actor, 0
 	if t.Deploys {

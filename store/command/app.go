@@ -288,7 +288,7 @@ func (c RenameApp) apply(d *cluster.Draft) (Outcome, error) {
 		if !b.State.Ended() {
 			return Outcome{}, cluster.Conflict("deploy_active", "app %s is being built", c.Name).
 				Because("build %s is in progress", b.ID).
-				WithHint(fmt.Sprintf("wait for it, or cancel it: paas builds cancel %s -a %s", b.ID, c.Name))
+				WithFix("wait for it, or cancel it", "paas builds cancel %s -a %s", b.ID, c.Name)
 		}
 	}
 	app = settleLeftovers(c.By, d, app)
@@ -316,7 +316,7 @@ func (c RenameApp) checkVolumes(s *cluster.State, app *cluster.App) error {
 		if _, err := s.Volume(c.To, v.Name); err == nil {
 			return cluster.Conflict("volume_exists", "app %s was not renamed", c.Name).
 				Because("both it and a previous app %s have a volume %s", c.To, v.Name).
-				WithHint(fmt.Sprintf("choose another name, or destroy the old volume: paas volumes destroy %s -a %s", v.Name, c.To))
+				WithFix("choose another name, or destroy the old volume", "paas volumes destroy %s -a %s", v.Name, c.To)
 		}
 		if n, err := s.Node(v.Node); err == nil && n.FeatureLevel < cluster.LevelRenames {
 			return cluster.Conflict("upgrade", "app %s was not renamed", c.Name).

@@ -18,5 +18,5 @@ func checkOlderServers(s *cluster.State, name cluster.AppName) error {
 	}
 	return cluster.Invalid("app_name", "app name %s is not available yet", name).
 		Because("earlier versions of paas reserve it, and not all servers have been upgraded").
-		WithHint("choose another name, or upgrade them: paas cluster upgrade")
+		WithFix("choose another name, or upgrade them", "paas cluster upgrade")
 }

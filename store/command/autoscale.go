@@ -104,8 +104,8 @@ func checkManualScaling(app *cluster.App, t cluster.ProcessType, n int) error {
 	}
 	return cluster.Conflict("autoscaled", "%s was not scaled to %d", t, n).
 		Because("it is autoscaled between %d and %d replicas", policy.Min, policy.Max).
-		WithHint(fmt.Sprintf("%s: paas autoscale set %s %s -a %s\nto scale it manually: paas autoscale off %s -a %s",
-			least, t, limits, app.Name, t, app.Name))
+		WithFixes(cluster.NewFix(fmt.Sprintf("%s", least), "paas autoscale set %s %s -a %s", t, limits, app.Name),
+			cluster.NewFix("to scale it manually", "paas autoscale off %s -a %s", t, app.Name))
 }
 
 // adoptPolicies applies the policies of the release that now serves. A type with a volume keeps its one replica

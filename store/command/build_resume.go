@@ -91,5 +91,5 @@ func buildEnded(b *cluster.Build) error {
 
 func buildReleased(b *cluster.Build) error {
 	return cluster.Conflict("build_ended", "build %s has already been released", b.ID).
-		WithHint("see its rollout: paas deployments -a " + string(b.App))
+		WithFix("see its rollout", "paas deployments -a %s", b.App)
 }

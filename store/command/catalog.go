@@ -19,11 +19,11 @@ func CheckNewCatalog(s *cluster.State, c *cluster.Catalog) error {
 	}
 	if old, err := s.Catalog(c.Name); err == nil {
 		return cluster.Conflict("catalog", "catalog %s already exists", c.Name).Because("it reads %s", old.URL).
-			WithHint("choose another name, or fetch its newest commit: paas templates update " + string(c.Name))
+			WithFix("choose another name, or fetch its newest commit", "paas templates update %s", c.Name)
 	}
 	if len(slices.Collect(s.Catalogs())) >= cluster.MaxCatalogs {
 		return cluster.Conflict("catalog", "catalog %s was not added", c.Name).
-			Because("there are already %d catalogs", cluster.MaxCatalogs).WithHint("remove one: paas templates remove NAME")
+			Because("there are already %d catalogs", cluster.MaxCatalogs).WithFix("remove one", "paas templates remove NAME")
 	}
 	return nil
 }
@@ -66,7 +66,7 @@ func (c UpdateCatalog) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	case old.URL != c.URL || old.Commit != c.From:
 		return Outcome{}, cluster.Conflict("catalog", "catalog %s was not updated", c.Name).
-			Because("someone else changed it during the fetch").WithHint("try again: paas templates update " + string(c.Name))
+			Because("someone else changed it during the fetch").WithFix("try again", "paas templates update %s", c.Name)
 	}
 	catalog := *old
 	catalog.Commit, catalog.UpdatedAt, catalog.UpdatedBy = c.Commit, c.At, c.Actor

@@ -53,8 +53,8 @@ func (c RemoveCertificate) apply(d *cluster.Draft) (Outcome, error) {
 		if dom.Host.Wildcard() && left.Of(dom.Host) == nil {
 			return Outcome{}, cluster.Conflict("certificate_needed", "certificate %s cannot be removed", c.ID).
 				Because("domain %s of app %s uses it", dom.HostPath(), dom.App).
-				WithHint(fmt.Sprintf("add a replacement first: paas certs add cert.pem key.pem\n"+
-					"or remove the domain: paas domains remove '%s' -a %s", dom.HostPath(), dom.App))
+				WithFixes(cluster.NewFix("add a replacement first", "paas certs add cert.pem key.pem"),
+					cluster.NewFix("or remove the domain", "paas domains remove '%s' -a %s", dom.HostPath(), dom.App))
 		}
 	}
 	c.record(d, cluster.Event{Action: "certificate.removed", Target: string(c.ID)}, nameText(x.Names))

@@ -90,7 +90,7 @@ func (c ChangeConfig) check(app *cluster.App) error {
 		return err
 	}
 	if len(c.Set)+len(c.Unset) == 0 {
-		return cluster.Invalid("config", "no environment variables to change").WithHint("set one with: paas config set KEY=value")
+		return cluster.Invalid("config", "no environment variables to change").WithFix("set one", "paas config set KEY=value")
 	}
 	if err := checkSecrets(c.Set); err != nil {
 		return err
@@ -102,7 +102,7 @@ func (c ChangeConfig) check(app *cluster.App) error {
 		if _, ok := app.Config[key]; !ok {
 			e := cluster.NotFound("config_key", "app %s has no environment variable %.60q", app.Name, key)
 			return e.WithNearest(key, slices.Sorted(maps.Keys(app.Config))).
-				WithHint("list them with: paas config -a " + string(app.Name))
+				WithFix("list them", "paas config -a %s", app.Name)
 		}
 	}
 	return nil

@@ -2,7 +2,6 @@ package command
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"paas/cluster"
@@ -131,11 +130,11 @@ func ownerDestroyed() error {
 // checkIdle refuses a stopped database, and data that another rollback or a release command is changing.
 func checkIdle(s *cluster.State, owner *cluster.App, p cluster.DataPoint) error {
 	if owner.Service != nil && (owner.Current == 0 || owner.Stops(owner.Service.Process())) {
-		return notRolledBack().Because("database %s is stopped", owner.Name).WithHint("see: paas status -a " + string(owner.Name))
+		return notRolledBack().Because("database %s is stopped", owner.Name).WithDetails("", "paas status -a %s", owner.Name)
 	}
 	if isRolledBack(s, owner) {
 		return notRolledBack().Because("%s is being rolled back with another app", p.Describe(owner)).
-			WithHint("wait for that; see: paas events -a " + string(owner.Name))
+			WithDetails("wait for that", "paas events -a %s", owner.Name)
 	}
 	for _, name := range s.LinkedTo(owner.Name) {
 		if x := s.ActiveDeployment(name); x != nil && x.State == cluster.DeploymentReleasing {
@@ -282,7 +281,7 @@ func noDataRollback(s *cluster.State, name cluster.AppName) error {
 		return nil
 	}
 	return cluster.Conflict("deploy_active", "app %s is being rolled back with its data", name).
-		WithHint(fmt.Sprintf("wait for that to finish; see: paas events -a %s", name))
+		WithDetails("wait for that to finish", "paas events -a %s", name)
 }
 
 func isRolledBack(s *cluster.State, db *cluster.App) bool {

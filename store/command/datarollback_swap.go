@@ -55,10 +55,10 @@ func checkSwapSource(owner *cluster.App, old, source *cluster.Volume) error {
 	switch {
 	case source == nil || source.Destroyed || source.Attached():
 		return notRolledBack().Because("the volume with the earlier data of %s was destroyed or is in use", owner.Name).
-			WithHint("see which times can be restored: paas volumes backups -a " + string(owner.Name))
+			WithFix("see which times can be restored", "paas volumes backups -a %s", owner.Name)
 	case owner.Pair == nil && (&cluster.App{Pair: &cluster.Pair{}}).IsKeptName(source.Name, old.Name):
 		return notRolledBack().Because("volume %s is of a database with a standby", source.Name).
-			WithHint(fmt.Sprintf("add one first: paas databases standby %s on", owner.Name))
+			WithFix("add one first", "paas databases standby %s on", owner.Name)
 	}
 	return nil
 }

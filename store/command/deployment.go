@@ -27,7 +27,7 @@ func noActiveDeployment(d *cluster.Draft, app cluster.AppName) error {
 	}
 	return cluster.Conflict("deploy_active", "app %s is being deployed", app).
 		Because("deployment %s of %s is %s", x.ID, x.Release, x.State).
-		WithHint("wait for it to finish, or check its progress with: paas ps -a " + string(app))
+		WithFix("wait for it to finish, or check its progress", "paas ps -a %s", app)
 }
 
 // startRelease makes r the app's next release, with the app's config, and starts its deployment. The pushed branch

@@ -64,7 +64,7 @@ func (c AddDomain) add(d *cluster.Draft) (Outcome, error) {
 	if c.Host.Wildcard() && d.State().Coverage().Of(c.Host) == nil {
 		return Outcome{}, cluster.Conflict("domain_uncovered", "domain %s cannot be added", c.Host).
 			Because("a wildcard domain requires an uploaded certificate that covers it").
-			WithHint("upload one first: paas certs add cert.pem key.pem")
+			WithFix("upload one first", "paas certs add cert.pem key.pem")
 	}
 	d.PutDomain(c.domain())
 	c.event(d, cluster.Event{Action: "domain.added", App: c.App, Target: c.domain().HostPath(), Text: c.text()})
@@ -121,12 +121,12 @@ func (c AddDomain) checkRedirect(s *cluster.State) error {
 	case err != nil || to.App != c.App:
 		e = e.Because("the destination is not a domain of app %s", c.App)
 		if c.Redirect.Validate() != nil {
-			return e.WithHint("list them with: paas domains -a " + string(c.App))
+			return e.WithFix("list them", "paas domains -a %s", c.App)
 		}
-		return e.WithHint(fmt.Sprintf("add it first: paas domains add %s -a %s", c.Redirect, c.App))
+		return e.WithFix("add it first", "paas domains add %s -a %s", c.Redirect, c.App)
 	case to.Redirect != "":
 		return e.Because("the destination already redirects to %s", to.Redirect).
-			WithHint(fmt.Sprintf("redirect there directly: paas domains add %s --redirect %s -a %s", c.Host, to.Redirect, c.App))
+			WithFix("redirect there directly", "paas domains add %s --redirect %s -a %s", c.Host, to.Redirect, c.App)
 	case to.Host.Wildcard():
 		return e.Because("the destination cannot be a wildcard")
 	}
@@ -139,7 +139,7 @@ func (c AddDomain) checkFree(s *cluster.State) error {
 	taken := cluster.Conflict("domain_taken", "domain %s cannot be added", c.Host)
 	if x, err := s.Domain(c.Host); err == nil {
 		return taken.Because("it belongs to app %s", x.App).
-			WithHint(fmt.Sprintf("remove it from that app first: paas domains remove %s -a %s", c.Host, x.App))
+			WithFix("remove it from that app first", "paas domains remove %s -a %s", c.Host, x.App)
 	}
 	if slices.Contains(s.Settings().BaseDomains(), c.Host) {
 		return taken.Because("it is the cluster's app domain")
@@ -187,7 +187,7 @@ func (c RemoveDomain) apply(d *cluster.Draft) (Outcome, error) {
 		if from.App == c.App && from.Redirect == c.Host && c.Path == "" {
 			return Outcome{}, cluster.Conflict("domain_in_use", "domain %s cannot be removed", c.Host).
 				Because("%s redirects to it", from.HostPath()).
-				WithHint(fmt.Sprintf("remove the redirect first: paas domains remove %s -a %s", from.HostPath(), c.App))
+				WithFix("remove the redirect first", "paas domains remove %s -a %s", from.HostPath(), c.App)
 		}
 	}
 	removeDomain(c.By, d, x)
@@ -212,5 +212,5 @@ func (c RemoveDomain) notFound(s *cluster.State) error {
 			names = append(names, x.HostPath())
 		}
 	}
-	return e.WithNearest(string(c.Host)+c.Path, names).WithHint("list them with: paas domains -a " + string(c.App))
+	return e.WithNearest(string(c.Host)+c.Path, names).WithFix("list them", "paas domains -a %s", c.App)
 }

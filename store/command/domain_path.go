@@ -1,7 +1,6 @@
 package command
 
 import (
-	"fmt"
 	"slices"
 
 	"paas/cluster"
@@ -47,7 +46,7 @@ func (c AddDomain) checkPathFree(s *cluster.State) error {
 	name, settings := c.domain().HostPath(), s.Settings()
 	if x := s.LookupDomain(name); x != nil {
 		return cluster.Conflict("domain_taken", "domain %s cannot be added", name).Because("it belongs to app %s", x.App).
-			WithHint(fmt.Sprintf("remove it from that app first: paas domains remove %s -a %s", name, x.App))
+			WithFix("remove it from that app first", "paas domains remove %s -a %s", name, x.App)
 	}
 	refused := cluster.Conflict("domain_path", "domain %s cannot be added", name).WithHint("choose another host name")
 	switch root := s.RootApp(c.Host); {
@@ -61,7 +60,7 @@ func (c AddDomain) checkPathFree(s *cluster.State) error {
 		return refused.Because("%s is reserved for an app of that name, and there is none", c.Host)
 	case root.Child == nil && c.Host != settings.Host(root.Name):
 		return refused.Because("it is under an old base domain, which has the same paths as the current one").
-			WithHint(fmt.Sprintf("add it there: paas domains add %s%s -a %s", settings.Host(root.Name), c.Path, c.App))
+			WithFix("add it there", "paas domains add %s%s -a %s", settings.Host(root.Name), c.Path, c.App)
 	default:
 		return root.NoChild(refused.Message)
 	}

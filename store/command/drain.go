@@ -25,7 +25,7 @@ func (c AddDrain) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if _, err := d.State().Drain(x.Name); err == nil {
 		return Outcome{}, cluster.Conflict("drain_name", "drain name %s is taken", x.Name).
-			WithHint("choose another name with --name")
+			WithFlags("choose another name", "name=NAME")
 	}
 	count := 0
 	for other := range d.State().Drains() {
@@ -35,7 +35,7 @@ func (c AddDrain) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if count >= cluster.MaxDrains {
 		return Outcome{}, cluster.Conflict("drains", "the drain was not created").
-			Because("%s has reached the limit of %d drains", of, count).WithHint("remove one: paas drains remove NAME")
+			Because("%s has reached the limit of %d drains", of, count).WithFix("remove one", "paas drains remove NAME")
 	}
 	x.CreatedAt, x.CreatedBy = c.At, c.Actor
 	d.PutDrain(x)

@@ -69,7 +69,7 @@ func effectsOf(c Command, d cluster.Diff) (effect.List, error) {
 		verdict := effect.RuleFor(e.Kind).SideEffect
 		if all[i].Confirm = isSideEffect(d.New, c, e) && verdict == effect.Ask; verdict == effect.Refuse {
 			return nil, cluster.Conflict("data_move", "nothing was released").Because("it %s", e.Text).
-				WithHint("in the Compose file, mount that volume or a new one at " + e.Subject + ", and run: paas apply")
+				WithFix("in the Compose file, mount that volume or a new one at "+e.Subject+", and apply it", "paas apply")
 		}
 	}
 	return all, err

@@ -31,7 +31,7 @@ func (c SetGitHubApp) apply(d *cluster.Draft) (Outcome, error) {
 func CheckNoGitHubApp(s *cluster.State) error {
 	if a := s.GitHubApp(); a != nil {
 		return cluster.Conflict("github_app", "the cluster already has the GitHub App %s", a.Name).
-			WithHint("to replace it, remove it first: paas source github remove")
+			WithFix("to replace it, remove it first", "paas source github remove")
 	}
 	return nil
 }

@@ -73,11 +73,11 @@ func CheckJobStart(s *cluster.State, app *cluster.App, t cluster.ProcessType) er
 	}
 	if app.Stops(t) {
 		return cluster.Conflict("job_stopped", "job %s was not started", t).Because("it is stopped").
-			WithHint(fmt.Sprintf("resume it: paas ps start %s -a %s", t, app.Name))
+			WithFix("resume it", "paas ps start %s -a %s", t, app.Name)
 	}
 	if active := s.ActiveRuns(app.Name, t); len(active) >= job.MaxRuns() {
 		return cluster.Conflict("job_running", "job %s was not started", t).Because("%s is still running", active[0].Instance()).
-			WithHint(fmt.Sprintf("wait for it, or stop it: paas runs stop %s -a %s", active[0].Instance(), app.Name))
+			WithFix("wait for it, or stop it", "paas runs stop %s -a %s", active[0].Instance(), app.Name)
 	}
 	return nil
 }
@@ -367,7 +367,7 @@ func (c SetJob) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, cluster.Conflict("job", refusal).Because("the app's source defines the process type %s", c.Name).
 			WithHint("change it there and deploy, or choose another name")
 	case c.Job == nil && !exists:
-		return Outcome{}, cluster.NotFound("job", "%s has no job %s", c.App, c.Name).WithHint("list its jobs with: paas jobs")
+		return Outcome{}, cluster.NotFound("job", "%s has no job %s", c.App, c.Name).WithFix("list its jobs", "paas jobs")
 	case c.Job == nil:
 		delete(next.Processes, c.Name)
 		next.Description, event.Action, event.Text = "Remove job "+string(c.Name), "job.removed", "removed job "+string(c.Name)

@@ -194,19 +194,19 @@ func (c RemoveNode) busy(s *cluster.State, n *cluster.Node) error {
 	if live == 0 {
 		return nil
 	}
-	hint := "drain it first: paas nodes drain " + n.Name + " --watch"
+	fixes := cluster.Fixes{cluster.NewFix("drain it first", "paas nodes drain %s --watch", n.Name)}
 	if len(held) > 0 {
-		hint = "move the replicas that have a volume:\n" + strings.Join(held, "\n")
+		fixes = cluster.Fixes{{Text: "move the replicas that have a volume:\n" + strings.Join(held, "\n")}}
 		if len(held) < live {
-			hint += "\ndrain the others: paas nodes drain " + n.Name + " --watch"
+			fixes = append(fixes, cluster.NewFix("drain the others", "paas nodes drain %s --watch", n.Name))
 		}
-		hint += "\nor use --force to remove it anyway and lose them"
+		fixes = fixes.Or(cluster.NewFix("remove it anyway and lose them", "paas nodes remove %s --force", n.Name))
 	}
 	what := "1 replica"
 	if live > 1 {
 		what = fmt.Sprintf("%d replicas", live)
 	}
-	return cluster.Conflict("node_busy", "node %s cannot be removed yet", n.Name).Because("it is running %s", what).WithHint(hint)
+	return cluster.Conflict("node_busy", "node %s cannot be removed yet", n.Name).Because("it is running %s", what).WithFixes(fixes...)
 }
 
 // dataBehind refuses to leave data of volumes behind by accident: nobody in the
@@ -228,12 +228,13 @@ func (c RemoveNode) dataBehind(s *cluster.State, n *cluster.Node) error {
 	if len(names) == 0 {
 		return nil
 	}
-	hint := "back up the data you need, then remove the node with --force; the data stays on its disk"
+	fixes := cluster.Fixes{cluster.NewFix("back up the data you need, then force the removal; the data stays on its disk",
+		"paas nodes remove %s --force", n.Name)}
 	if len(held) > 0 {
-		hint += "\nto run its replicas elsewhere:\n" + strings.Join(held, "\n")
+		fixes = append(fixes, cluster.Fix{Text: "to run its replicas elsewhere:\n" + strings.Join(held, "\n")})
 	}
 	return cluster.Conflict("node_volumes", "node %s cannot be removed yet", n.Name).
-		Because("it holds volume %s, which would become unreachable", strings.Join(names, ", ")).WithHint(hint)
+		Because("it holds volume %s, which would become unreachable", strings.Join(names, ", ")).WithFixes(fixes...)
 }
 
 // anotherServer reports whether there is a server other than that of ID id.

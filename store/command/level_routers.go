@@ -31,7 +31,7 @@ func checkRouters(s *cluster.State, c Command) error {
 		if n.Router && n.FeatureLevel < needed {
 			return cluster.Conflict("upgrade", "the change cannot be made yet").
 				Because("the router on %s runs version %s, which does not support it", n.Name, n.Version).
-				WithHint("upgrade it: paas cluster upgrade")
+				WithFix("upgrade it", "paas cluster upgrade")
 		}
 	}
 	return nil

@@ -52,7 +52,7 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if u := to.Upgrade; u != nil && !u.Serves {
 		return Outcome{}, cluster.Conflict("link", "app %s was not linked to %s", c.App, c.To).
-			Because("it is only a replication follower of %s", u.Other).WithHint(fmt.Sprintf("link that database instead: paas link %s %s", c.App, u.Other))
+			Because("it is only a replication follower of %s", u.Other).WithFix("link that database instead", "paas link %s %s", c.App, u.Other)
 	}
 	link, exists := app.LinkTo(c.To)
 	if err := c.check(d.State(), &app, link); err != nil {
@@ -146,7 +146,7 @@ func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) er
 	if app.Service != nil {
 		return cluster.Conflict("link", "app %s was not linked to %s", c.App, c.To).
 			Because("%s is a database; only an app can be linked to a database", c.App).
-			WithHint(fmt.Sprintf("put the app first: paas link %s %s", c.To, c.App))
+			WithFix("put the app first", "paas link %s %s", c.To, c.App)
 	}
 	if err := cluster.ValidateConfigKey(c.Variable); err != nil {
 		return err
@@ -155,7 +155,7 @@ func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) er
 	otherName := fmt.Sprintf("choose another variable: paas link %s %s --as NAME\nor replace its value: paas link %[1]s %[2]s --replace", c.App, c.To)
 	if len(withoutLink(app.Links, c.To)) >= cluster.MaxLinks {
 		return refused.Because("it has reached the limit of %d links", cluster.MaxLinks).
-			WithHint("list them: paas links -a " + string(c.App))
+			WithFix("list them", "paas links -a %s", c.App)
 	}
 	for _, other := range withoutLink(app.Links, c.To) {
 		if other.Variable == c.Variable && !c.Replace {
@@ -163,7 +163,7 @@ func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) er
 		}
 		if other.Host == link.Host {
 			return refused.Because("%s points to %s, which previously had that name", link.Host, other.To).
-				WithHint(fmt.Sprintf("unlink it first: paas unlink %s %s", c.App, other.To))
+				WithFix("unlink it first", "paas unlink %s %s", c.App, other.To)
 		}
 	}
 	if _, set := app.Config[c.Variable]; set && link.Variable != c.Variable && !c.Replace {
@@ -186,11 +186,11 @@ func (c LinkApp) checkDatabases(app *cluster.App, link cluster.Link, refused *cl
 	for _, name := range slices.Sorted(maps.Keys(c.Databases)) {
 		variable := cluster.DatabaseVariable(name)
 		if variable == c.Variable {
-			return refused.Because("%s cannot hold two URLs", variable).WithHint("choose another variable with --as")
+			return refused.Because("%s cannot hold two URLs", variable).WithFlags("choose another variable", "as=NAME")
 		}
 		if _, set := app.Config[variable]; set && !slices.Contains(link.Databases, name) && !c.Replace {
 			return refused.Because("%s is already set, and its value would be overwritten", variable).
-				WithHint("to replace its value, add --replace")
+				WithFlags("to replace its value", "replace")
 		}
 	}
 	return nil
@@ -238,7 +238,7 @@ func (c UnlinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	link, exists := app.LinkTo(c.To)
 	if !exists {
 		return Outcome{}, cluster.NotFound("link", "app %s has no link to %.60q", c.App, c.To).
-			WithHint("list its links: paas links -a " + string(c.App))
+			WithFix("list its links", "paas links -a %s", c.App)
 	}
 	app.Links = withoutLink(app.Links, c.To)
 	text := sentence(d, "link.removed", c.App, c.To)
@@ -286,5 +286,5 @@ func checkNoLinks(s *cluster.State, app cluster.AppName) error {
 		return nil
 	}
 	return cluster.Conflict("linked", "%s was not destroyed", app).Because("apps are linked to it: %s", list(names)).
-		WithHint(fmt.Sprintf("unlink each first: paas unlink %s %s", names[0], app))
+		WithFix("unlink each first", "paas unlink %s %s", names[0], app)
 }

@@ -24,7 +24,7 @@ func (c RegisterNode) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if d.State().WasRemoved(n.ID) {
 		return Outcome{}, cluster.Errorf(cluster.KindForbidden, "node_removed", "node %s was removed from the cluster", n.Name).
-			WithHint("rejoin with a new join token: paas join create")
+			WithFix("rejoin with a new join token", "paas join create")
 	}
 	known, err := d.State().Node(n.ID)
 	if err != nil {
@@ -141,7 +141,7 @@ func (c LabelNode) apply(d *cluster.Draft) (Outcome, error) {
 // check reports why n's labels cannot be changed so.
 func (c LabelNode) check(n *cluster.Node) error {
 	if len(c.Set)+len(c.Unset) == 0 {
-		return cluster.Invalid("label", "no labels to change").WithHint("set one with: paas nodes label NODE key=value")
+		return cluster.Invalid("label", "no labels to change").WithFix("set one", "paas nodes label NODE key=value")
 	}
 	for _, k := range c.Unset {
 		if _, both := c.Set[k]; both {
@@ -152,9 +152,9 @@ func (c LabelNode) check(n *cluster.Node) error {
 		}
 		if _, ok := n.Labels[k]; ok {
 			return cluster.Conflict("label", "label %s of node %s cannot be removed", k, n.Name).Because("it is set by the node's agent").
-				WithHint("override it instead: paas nodes label NODE " + k + "=value")
+				WithFix("override it instead", "paas nodes label NODE %s=value", k)
 		}
-		return cluster.NotFound("label", "node %s has no label %.60q", n.Name, k).WithHint("see its labels with: paas nodes info NODE")
+		return cluster.NotFound("label", "node %s has no label %.60q", n.Name, k).WithFix("see its labels", "paas nodes info NODE")
 	}
 	return nil
 }

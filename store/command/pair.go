@@ -52,7 +52,7 @@ func (c SetStandby) attach(d *cluster.Draft, s cluster.Service) error {
 	}
 	if c.Node == primary.Node || c.Node == "" {
 		return cluster.Conflict("standby", "cannot add a standby to %s", c.App).Because("it would run on the primary's node").
-			WithHint("choose another node: paas nodes")
+			WithFix("choose another node", "paas nodes")
 	}
 	if left, err := d.State().Volume(c.App, s.StandbyVolume()); err != nil {
 		if _, err := (CreateVolume{By: c.By, App: c.App, Name: s.StandbyVolume(), Node: c.Node}).apply(d); err != nil {
@@ -61,11 +61,11 @@ func (c SetStandby) attach(d *cluster.Draft, s cluster.Service) error {
 	} else if d.State().IsLeftover(left) && d.State().Settings().FeatureLevel >= cluster.LevelRecovery {
 		return cluster.Conflict("volume_exists", "cannot add a standby to %s", c.App).
 			Because("a previous database with that name left its data in volume %s", left.Name).
-			WithHint(fmt.Sprintf("destroy it first: paas volumes destroy %s -a %s", left.Name, c.App))
+			WithFix("destroy it first", "paas volumes destroy %s -a %s", left.Name, c.App)
 	} else if left.Node != c.Node {
 		return cluster.Conflict("volume_exists", "cannot add a standby to %s", c.App).
 			Because("a previous standby left its data on another node").
-			WithHint(fmt.Sprintf("destroy it first: paas volumes destroy %s -a %s", left.Name, c.App))
+			WithFix("destroy it first", "paas volumes destroy %s -a %s", left.Name, c.App)
 	}
 	changeVolume(d, c.App, s.StandbyVolume(), func(v *cluster.Volume) { v.Process, v.Path = s.Standby(), primary.Path })
 	return nil
@@ -73,7 +73,7 @@ func (c SetStandby) attach(d *cluster.Draft, s cluster.Service) error {
 
 func pairBusyError(app *cluster.App) error {
 	return cluster.Conflict("standby", "the standby of %s was not changed", app.Name).Because("its state is changing").
-		WithHint("try again; see the state with: paas databases info " + string(app.Name))
+		WithFix("try again; see the state", "paas databases info %s", app.Name)
 }
 
 // MovePair takes a pair to its next phase. It is refused unless the pair still has Version.
@@ -139,7 +139,7 @@ func pairedService(d *cluster.Draft, name cluster.AppName) (cluster.App, error) 
 	}
 	if app.Pair == nil {
 		return app, cluster.Conflict("standby", "%s has no standby", name).
-			WithHint(fmt.Sprintf("add one: paas databases standby %s on", name))
+			WithFix("add one", "paas databases standby %s on", name)
 	}
 	app.Pair = new(*app.Pair)
 	return app, nil

@@ -66,7 +66,7 @@ func (p permission) checkOverlap(t *cluster.Token, now time.Time) error {
 		refused := cluster.Conflict("ci_rule", "CI rule %s was not created", t.Name)
 		if p.needOwner() == nil {
 			return refused.Because("rule %s of %s matches the same jobs", other.Name, other.CreatedBy).
-				WithHint("require another value for one of its claims, or revoke it: paas token revoke " + string(other.ID))
+				WithFix("require another value for one of its claims, or revoke it", "paas token revoke %s", other.ID)
 		}
 		return refused.Because("a rule of another user matches the same jobs").
 			WithHint("ask an owner to narrow that rule, for example by the claim environment")

@@ -52,7 +52,7 @@ func (p permission) needOthers(refusal string, apps ...cluster.AppName) error {
 		if !p.has(cluster.RoleDeveloper, app) {
 			return cluster.Errorf(cluster.KindForbidden, "link", "%s", refusal).
 				Because("this also requires the developer role in %s", app).
-				WithHint(fmt.Sprintf("ask an owner of %s for access: paas access add YOU -a %[1]s", app))
+				WithFix(fmt.Sprintf("ask an owner of %s for access", app), "paas access add YOU -a %s", app)
 		}
 	}
 	return nil

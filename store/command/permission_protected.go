@@ -44,7 +44,7 @@ func (p permission) checkProtected(e effect.Effect) error {
 		return nil
 	case verdict != effect.Operator:
 		return cluster.Conflict("protected", "project %s is protected", project.Name).Because("the change %s", e.Text).
-			WithHint("lift the protection first: paas projects unprotect " + string(project.Name))
+			WithFix("lift the protection first", "paas projects unprotect %s", project.Name)
 	case p.needProject(cluster.RoleOperator, project.Name) == nil:
 		return nil
 	case e.App != "" && p.state.Protected(p.state.LookupApp(e.App)) && p.has(cluster.RoleOperator, e.App):

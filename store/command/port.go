@@ -90,7 +90,7 @@ func checkPublicPort(s *cluster.State, app *cluster.App, p cluster.PublicPort) e
 	for n := range s.Nodes() {
 		if p.UDP && n.Apps && n.FeatureLevel < cluster.LevelRouting {
 			return cluster.Conflict("upgrade", "%s yet", refusal).
-				Because("node %s runs version %s, which does not forward UDP", n.Name, n.Version).WithHint("upgrade it: paas cluster upgrade")
+				Because("node %s runs version %s, which does not forward UDP", n.Name, n.Version).WithFix("upgrade it", "paas cluster upgrade")
 		}
 		if _, port, _ := net.SplitHostPort(n.Address); port == strconv.Itoa(p.Public) {
 			return cluster.PortRefused(p, "paas needs it for traffic between nodes")
@@ -100,7 +100,7 @@ func checkPublicPort(s *cluster.State, app *cluster.App, p cluster.PublicPort) e
 		if other.Name != app.Name && !other.Destroying &&
 			slices.ContainsFunc(other.Ports, p.SameName) {
 			return cluster.Conflict("port_taken", "%s", refusal).Because("it belongs to %s", other.Name).
-				WithHint(fmt.Sprintf("choose another public port, or close it first: paas ports close %s -a %s", p.Name(), other.Name))
+				WithFix("choose another public port, or close it first", "paas ports close %s -a %s", p.Name(), other.Name)
 		}
 	}
 	return nil

@@ -24,7 +24,7 @@ func (c Scale) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if len(c.Quantities) == 0 {
-		return Outcome{}, cluster.Invalid("scale", "no process type to scale").WithHint("for example: paas scale web=3")
+		return Outcome{}, cluster.Invalid("scale", "no process type to scale").WithFix("for example", "paas scale web=3")
 	}
 	formation := cluster.CloneConfig(app.Formation)
 	var changes, old, now []string
@@ -77,7 +77,7 @@ func checkQuantity(s *cluster.State, app *cluster.App, t cluster.ProcessType, n 
 	}
 	if r.Processes[t].Job != nil {
 		return cluster.Invalid("process_type", "process %s cannot be scaled", t).Because("it is a job, which runs on its schedule").
-			WithHint(fmt.Sprintf("run it now: paas jobs run %s -a %s", t, app.Name))
+			WithFix("run it now", "paas jobs run %s -a %s", t, app.Name)
 	}
 	return checkType(app.Name, r, t)
 }
@@ -90,9 +90,9 @@ func checkType(app cluster.AppName, r *cluster.Release, t cluster.ProcessType) e
 	names := format.Strings(slices.Sorted(maps.Keys(r.Processes)))
 	e := cluster.NotFound("process_type", "app %s has no process type %.60q", app, t)
 	if near := cluster.Nearest(string(t), names); len(near) > 0 {
-		return e.Because("nearest: %s", strings.Join(near, ", ")).WithHint("list them with: paas ps -a " + string(app))
+		return e.Because("nearest: %s", strings.Join(near, ", ")).WithFix("list them", "paas ps -a %s", app)
 	}
-	return e.Because("%s has: %s", r.Version, list(names)).WithHint("list them with: paas ps -a " + string(app))
+	return e.Because("%s has: %s", r.Version, list(names)).WithFix("list them", "paas ps -a %s", app)
 }
 
 // Restart replaces the replicas of the given types (all if none), surge by surge.
@@ -227,10 +227,10 @@ func (c AdjustProcess) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if app.Service != nil {
 		return Outcome{}, cluster.Conflict("service", "%s was not changed", c.App).Because("it is a database").
-			WithHint("change its plan instead; see: paas help databases")
+			WithDetails("change its plan instead", "paas help databases")
 	}
 	if c.Settings == (cluster.ManualSettings{}) || c.Settings.Job != nil {
-		return Outcome{}, cluster.Invalid("process", "no setting to change").WithHint("for example: paas ps resize web --memory 1G")
+		return Outcome{}, cluster.Invalid("process", "no setting to change").WithFix("for example", "paas ps resize web --memory 1G")
 	}
 	if err := noActiveDeployment(d, c.App); err != nil {
 		return Outcome{}, err

@@ -139,7 +139,7 @@ func (c JoinProject) checkLink(d *cluster.Draft, app *cluster.App, link cluster.
 	case i >= 0:
 		return cluster.Conflict("link", refusal, c.App, link.To).
 			Because("%s points to %s, which previously had that name", link.Host, app.Links[i].To).
-			WithHint(fmt.Sprintf("unlink it first: paas unlink %s %s", c.App, app.Links[i].To))
+			WithFix("unlink it first", "paas unlink %s %s", c.App, app.Links[i].To)
 	}
 	return nil
 }
@@ -348,10 +348,10 @@ func checkRestorable(s *cluster.State, r *cluster.Release, m cluster.ServiceMoun
 			return nil
 		}
 		return refused.Because("its volume %s is now attached to app %s", v.Name, v.AppOf(v.FirstAttachment())).
-			WithHint("apply the earlier Compose file instead: paas apply")
+			WithFix("apply the earlier Compose file instead", "paas apply")
 	}
 	return refused.Because("its volume at %s has been destroyed", m.Path).
-		WithHint(fmt.Sprintf("attach a volume at %s first, or apply the earlier Compose file: paas apply", m.Path))
+		WithFix(fmt.Sprintf("attach a volume at %s first, or apply the earlier Compose file", m.Path), "paas apply")
 }
 
 // revertMounts gives an app the mounts of the release that serves, after a later one has failed. If that is refused,

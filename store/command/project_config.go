@@ -92,7 +92,7 @@ func (c ChangeProjectConfig) change(p *cluster.Project, revision uint64) error {
 	for _, key := range c.Unset {
 		if _, set := p.Config[key]; !set {
 			return cluster.NotFound("config_key", "project %s has no shared variable %.60q", c.Project, key).
-				WithNearest(key, slices.Sorted(maps.Keys(p.Config))).WithHint("list them with: paas config -p " + string(c.Project))
+				WithNearest(key, slices.Sorted(maps.Keys(p.Config))).WithHint("list them: paas config -p " + string(c.Project))
 		}
 		delete(p.Config, key)
 	}

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"fmt"
 	"slices"
 
 	"paas/cluster"
@@ -38,11 +37,11 @@ func (c DestroyProject) apply(d *cluster.Draft) (Outcome, error) {
 func checkDestroyable(s *cluster.State, p cluster.Project) error {
 	refused := cluster.Conflict("project", "project %s was not destroyed", p.Name)
 	if p.Protected {
-		return refused.Because("it is protected").WithHint("lift the protection first: paas projects unprotect " + string(p.Name))
+		return refused.Because("it is protected").WithFix("lift the protection first", "paas projects unprotect %s", p.Name)
 	}
 	for _, e := range s.Environments(p.Name) {
 		if e.Review == nil {
-			return refused.Because("it has the environment %s", e.Name).WithHint("destroy that first: paas projects destroy " + string(e.Name))
+			return refused.Because("it has the environment %s", e.Name).WithFix("destroy that first", "paas projects destroy %s", e.Name)
 		}
 	}
 	for _, app := range s.MembersInOrder(p.Name) {
@@ -52,7 +51,7 @@ func checkDestroyable(s *cluster.State, p cluster.Project) error {
 		for _, name := range s.LinkedTo(app.Name) {
 			if from := s.LookupApp(name); !from.SameProject(app) && from.Child == nil {
 				return refused.Because("app %s is linked to %s", name, app.Name).
-					WithHint(fmt.Sprintf("unlink it first: paas unlink %s %s", name, app.Name))
+					WithFix("unlink it first", "paas unlink %s %s", name, app.Name)
 			}
 		}
 	}

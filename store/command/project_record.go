@@ -2,7 +2,6 @@ package command
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -26,7 +25,7 @@ func (c CreateProject) apply(d *cluster.Draft) (Outcome, error) {
 	s := d.State()
 	if _, err := s.FindProject(c.Name); err == nil {
 		return Outcome{}, cluster.Conflict("project_exists", "project %s already exists", c.Name).
-			WithHint(fmt.Sprintf("choose another name, or add apps to it: paas projects add %s APP", c.Name))
+			WithFix("choose another name, or add apps to it", "paas projects add %s APP", c.Name)
 	}
 	p, left := s.Project(c.Name)
 	if err := c.Name.Validate(); err != nil {
@@ -64,7 +63,7 @@ func (c CreateProject) checkReplaceable(s *cluster.State, left cluster.Project) 
 				return refused.Because("the volumes of the earlier environment are still being destroyed").WithHint("try again in a moment")
 			}
 			return refused.Because("the earlier environment has left the volume %s of %s", v.Name, app).
-				WithHint(fmt.Sprintf("choose another name, or delete that data: paas volumes destroy %s -a %s", v.Name, app))
+				WithFix("choose another name, or delete that data", "paas volumes destroy %s -a %s", v.Name, app)
 		}
 	}
 	return nil
@@ -107,7 +106,7 @@ func permanentProject(s *cluster.State, name cluster.ProjectName) (cluster.Proje
 	if err == nil && p.Review != nil {
 		err = cluster.Conflict("child_app", "project %s was not changed", name).
 			Because("it is temporary: it belongs to %s of %s", p.Review.ID.Describe(), p.Parent).
-			WithHint("change that project instead, or make a permanent copy: paas projects clone " + string(p.Parent) + " NAME")
+			WithFix("change that project instead, or make a permanent copy", "paas projects clone %s NAME", p.Parent)
 	}
 	return p, err
 }
@@ -165,11 +164,11 @@ func (c LeaveProject) apply(d *cluster.Draft) (Outcome, error) {
 	case err != nil:
 		return Outcome{}, err
 	case app.Project == nil:
-		return Outcome{}, cluster.NotFound("project", "app %s is in no project", c.App).WithHint("list the projects: paas projects")
+		return Outcome{}, cluster.NotFound("project", "app %s is in no project", c.App).WithFix("list the projects", "paas projects")
 	case !app.Project.Adopted:
 		return Outcome{}, cluster.Conflict("project", "app %s stays in project %s", c.App, app.Project.Name).
 			Because("a Compose file defines it").
-			WithHint("to destroy the app instead, remove it from the file, and run: paas apply --prune")
+			WithFix("to destroy the app instead, remove it from the file, and apply it", "paas apply --prune")
 	}
 	if err := noActiveDeployment(d, c.App); err != nil {
 		return Outcome{}, err
@@ -269,13 +268,13 @@ func (c SetProjectRole) apply(d *cluster.Draft) (Outcome, error) {
 	case c.Role == cluster.RoleNone && !revokesNothing:
 	case u.Role > cluster.RoleNone && c.Role <= u.Role:
 		return Outcome{}, covered.Because("%s has the cluster-wide role %s", c.User, u.Role).
-			WithHint(fmt.Sprintf("change that role with: paas users set %s --role ROLE", c.User))
+			WithFix("change that role", "paas users set %s --role ROLE", c.User)
 	case inherited > cluster.RoleNone && c.Role <= inherited:
 		return Outcome{}, covered.Because("%s has the role %s in %s, which covers its environments", c.User, inherited, p.Parent).
-			WithHint(fmt.Sprintf("revoke that role with: paas access remove %s -p %s", c.User, p.Parent))
+			WithFix("revoke that role", "paas access remove %s -p %s", c.User, p.Parent)
 	case revokesNothing:
 		return Outcome{}, cluster.NotFound("access", "%s has no role in project %s", c.User, c.Project).
-			WithHint("list the users with access: paas access -p " + string(c.Project))
+			WithFix("list the users with access", "paas access -p %s", c.Project)
 	}
 	keepProject(d, p.WithRole(c.User, c.Role))
 	c.record(d, cluster.Event{Action: "user.role/project", Target: string(c.User), Before: old.String(), After: c.Role.String()},

@@ -113,10 +113,10 @@ func CheckApproval(p cluster.Project, id string) error {
 		return refused.Because("project %s has no Git source, and a push is approved by repeating it", p.Name).
 			WithHint("use the ID that the refused push has printed: git push -o approve=ID paas main")
 	case s == nil || s.Approval == nil || s.Last == nil || s.Last.State != cluster.CommitHeld:
-		return refused.Because("no commit of project %s waits for approval", p.Name).WithHint("see: paas source -p " + string(p.Name))
+		return refused.Because("no commit of project %s waits for approval", p.Name).WithDetails("", "paas source -p %s", p.Name)
 	case s.Approval.ID != id:
 		return refused.Because("the waiting plan is now %s, not %.20q", s.Approval.ID, id).
-			WithHint("review the new plan: paas projects approve " + string(p.Name))
+			WithFix("review the new plan", "paas projects approve %s", p.Name)
 	}
 	return nil
 }

@@ -139,7 +139,7 @@ func (c SignIn) findUser(d *cluster.Draft) (*cluster.User, cluster.User, error) 
 	if old.Account != nil && old.Account.Issuer == c.Account.Issuer && *old.Account != c.Account {
 		return nil, *old, cluster.Conflict("account", "sign-in failed for %s", c.Name).
 			Because("that user is linked to another identity provider account with the same email address").
-			WithHint("if both are yours, ask an owner to unlink the old account: paas users set " + string(c.Name) + " --unlink")
+			WithFix("if both are yours, ask an owner to unlink the old account", "paas users set %s --unlink", c.Name)
 	}
 	return old, *old, nil
 }

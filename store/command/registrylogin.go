@@ -31,7 +31,7 @@ func (c SetRegistryLogin) apply(d *cluster.Draft) (Outcome, error) {
 	if s.RegistryLogin(l.App, l.Registry) == nil && len(slices.Collect(s.RegistryLoginsOf(l.App))) >= cluster.MaxRegistryLogins {
 		return Outcome{}, cluster.Conflict("registry_logins", "the login was not saved").
 			Because("there are already %d logins for %s", cluster.MaxRegistryLogins, l.Scope()).
-			WithHint("remove one: paas registry logout REGISTRY")
+			WithFix("remove one", "paas registry logout REGISTRY")
 	}
 	l.CreatedAt, l.CreatedBy = c.At, c.Actor
 	d.PutRegistryLogin(l)
@@ -68,7 +68,7 @@ func checkNoEarlyLogin(s *cluster.State, name cluster.AppName) error {
 	if logins := slices.Collect(s.RegistryLoginsOf(name)); len(logins) > 0 && name != "" && s.LookupApp(name) == nil {
 		return cluster.Conflict("app_exists", "app name %s is not available", name).
 			Because("a registry login was saved for a new app of that name").
-			WithHint("choose another name, or remove the login: paas registry logout REGISTRY -a " + string(name))
+			WithFix("choose another name, or remove the login", "paas registry logout REGISTRY -a %s", name)
 	}
 	return nil
 }
@@ -85,7 +85,7 @@ func (c RemoveRegistryLogin) apply(d *cluster.Draft) (Outcome, error) {
 	if l == nil {
 		scope := (&cluster.RegistryLogin{App: c.App}).Scope()
 		return Outcome{}, cluster.NotFound("registry", "there is no login to %.255q for %s", c.Registry, scope).
-			WithHint("list the logins with: paas registry list")
+			WithFix("list the logins", "paas registry list")
 	}
 	d.RemoveRegistryLogin(l)
 	c.event(d, cluster.Event{Action: "registry.logout", App: l.App, Target: string(l.Registry),

@@ -133,7 +133,7 @@ func CheckLatest(app *cluster.App, latest *cluster.ReleaseVersion) error {
 		return nil
 	}
 	return cluster.Conflict("plan_stale", "app %s has changed since the plan was made", app.Name).
-		Because("its latest release is now %s", app.Latest).WithHint("review the new plan: paas plan")
+		Because("its latest release is now %s", app.Latest).WithFix("review the new plan", "paas plan")
 }
 
 // CheckDeclaration returns a KindConflict error if a release with declaration d would be the first of a Compose service, and
@@ -147,7 +147,7 @@ func CheckDeclaration(s *cluster.State, app *cluster.App, d *cluster.Declaration
 	}
 	return cluster.Conflict("no_release", "nothing was released").
 		Because("%s does not have the settings of its Compose file yet", app.Name).
-		WithHint("finish its first apply: paas apply -p " + string(app.Project.Name))
+		WithFix("finish its first apply", "paas apply -p %s", app.Project.Name)
 }
 
 // changeConfig gives app a copy of its config with SetConfig and UnsetConfig applied.

@@ -21,7 +21,7 @@ func (c PruneReleases) apply(d *cluster.Draft) (Outcome, error) {
 	if c.Keep < minKeptReleases {
 		return Outcome{}, cluster.Invalid("release", "no release was deleted").
 			Because("each app must keep at least %d, for a rollback", minKeptReleases).
-			WithHint("for example: paas nodes disk --free --keep-releases 5")
+			WithFix("for example", "paas nodes disk --free --keep-releases 5")
 	}
 	result := errUnchanged
 	for app := range d.State().Apps() {

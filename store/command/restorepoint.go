@@ -27,7 +27,7 @@ func (c RecordRestorePoint) apply(d *cluster.Draft) (Outcome, error) {
 	for _, p := range c.Point.Data {
 		if owner := d.State().AppWithID(p.Database); owner != nil && isRolledBack(d.State(), owner) {
 			return Outcome{}, cluster.Conflict("deploy_active", "%s is being rolled back", p.Describe(owner)).
-				WithHint("wait for that; see: paas events -a " + string(owner.Name))
+				WithDetails("wait for that", "paas events -a %s", owner.Name)
 		}
 	}
 	if found.SwapsData { // its points are needed for the undo

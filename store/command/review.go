@@ -76,7 +76,7 @@ func (c SetReviews) check(s *cluster.State, settings cluster.ReviewSettings) err
 		value, shared := p.Config[key]
 		if _, generated := p.Secrets[key]; !shared && !generated {
 			return cluster.NotFound("config_key", refusal).Because("project %s has no shared variable %.60q", p.Name, key).
-				WithHint("list them with: paas config -p " + string(p.Name))
+				WithHint("list them: paas config -p " + string(p.Name))
 		}
 		inherited[key] = value
 	}
@@ -93,13 +93,13 @@ func checkReviewSettings(s *cluster.State, app *cluster.App, settings cluster.Re
 	for _, key := range settings.Inherit {
 		if _, set := app.Config[key]; !set {
 			return cluster.NotFound("config_key", refusal).Because("app %s has no environment variable %s", app.Name, key).
-				WithHint("list them with: paas config -a " + string(app.Name))
+				WithHint("list them: paas config -a " + string(app.Name))
 		}
 		for _, l := range app.Links {
 			if to, err := s.App(l.To); err == nil && to.Service != nil && slices.Contains(app.VariablesOf(l), key) {
 				return cluster.Invalid("reviews", refusal).
 					Because("%s points to database %s, and each review app has its own", key, l.To).
-					WithHint("remove it from --inherit; to start from the app's data, add --copy-data")
+					WithFlags("do not inherit it; to start from the app's data", "copy-data")
 			}
 		}
 	}

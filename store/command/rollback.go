@@ -52,7 +52,7 @@ func (c Rollback) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if c.Again && c.SkipReleaseCommand {
 		return Outcome{}, cluster.Invalid("version", "the retry of a failed release cannot skip its release command").
-			WithHint("omit --skip-release-command")
+			WithoutFlag("skip-release-command")
 	}
 	next, err := c.Next(d.State())
 	if err != nil {
@@ -234,7 +234,7 @@ func (c Rollback) Target(s *cluster.State) (*cluster.Release, error) {
 	old, err := s.Release(c.App, c.To)
 	if err == nil && old.State != cluster.ReleaseFailed {
 		return nil, cluster.Conflict("release_not_failed", "%s of app %s cannot be retried", old.Version, app.Name).
-			Because("it did not fail").WithHint(fmt.Sprintf("roll back to it instead: paas rollback %s -a %s", old.Version, app.Name))
+			Because("it did not fail").WithFix("roll back to it instead", "paas rollback %s -a %s", old.Version, app.Name)
 	}
 	return old, err
 }

@@ -63,7 +63,7 @@ func (c SetLogins) apply(d *cluster.Draft) (Outcome, error) {
 		if user, err := d.State().App(v.App); err == nil && v.Release == 0 && bytes.Equal(user.Config[v.Key].Box, v.Old.Box) {
 			return Outcome{}, cluster.Conflict("service", "the old password is still valid").
 				Because("%s is using it again in %s", v.App, v.Key).
-				WithHint("try again: paas databases rotate " + string(c.App))
+				WithFix("try again", "paas databases rotate %s", c.App)
 		}
 		v.replace(d)
 	}
@@ -176,7 +176,8 @@ func (c CreateService) ensureVolume(d *cluster.Draft) error {
 	case missing == nil:
 		return cluster.Conflict("volume_exists", "database %s was not created", c.Name).
 			Because("a previous database with that name left its data in volume %s", name).
-			WithHint(fmt.Sprintf("to keep that data, add --reuse\nor destroy it: paas volumes destroy %s -a %s", name, c.Name))
+			WithFixes(cluster.FlagFix("to keep that data, reuse it", "reuse"),
+				cluster.NewFix("or destroy it", "paas volumes destroy %s -a %s", name, c.Name))
 	}
 	_, err := CreateVolume{By: c.By, App: c.Name, Name: name, Node: c.Node}.apply(d)
 	return err
@@ -237,7 +238,7 @@ func (c BeginUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if len(d.State().LinkedTo(c.New)) > 0 {
 		return Outcome{}, cluster.Conflict("linked", "the upgrade was not started").
-			Because("apps are already linked to %s", c.New).WithHint("choose another name with --as")
+			Because("apps are already linked to %s", c.New).WithFlags("choose another name", "as=NAME")
 	}
 	c.record(d, cluster.Event{Action: "upgrade.begun", App: c.App, Target: string(c.New)}, c.New, c.App)
 	return Outcome{}, nil
@@ -262,7 +263,7 @@ func (c MoveUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 		(c.To == cluster.UpgradeEnded) != (c.From == cluster.UpgradeEnding) {
 		return Outcome{}, cluster.Conflict("service", "the upgrade of %s was not changed", c.App).
 			Because("its state is %q", cmp.Or(was, &cluster.Upgrade{Phase: cluster.UpgradeEnded}).Phase).
-			WithHint("see: paas databases info " + string(c.App))
+			WithDetails("", "paas databases info %s", c.App)
 	}
 	if c.To == cluster.UpgradeEnded {
 		app.Upgrade = nil

@@ -2,7 +2,6 @@ package command
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -73,7 +72,7 @@ func putSetting(s *cluster.State, next *cluster.Settings, name string, v cluster
 		return cluster.Invalid("cluster_setting", "the value of %s has the wrong encryption", name)
 	}
 	if old, found := next.Values[name]; found && v.Server != "" && !old.FollowsFlags(s, v.Server) {
-		return cluster.Conflict("cluster_setting", "%s is already set", name).WithHint("see: paas settings")
+		return cluster.Conflict("cluster_setting", "%s is already set", name).WithDetails("", "paas settings")
 	}
 	if v.Server == "" { // a server checks its flags when it starts
 		if v.Text, err = key.Parse(v.Text); err != nil {
@@ -109,7 +108,7 @@ func putSetting(s *cluster.State, next *cluster.Settings, name string, v cluster
 func checkBaseDomains(s *cluster.State, next *cluster.Settings) error {
 	if len(next.OldDomains) > maxOldDomains {
 		return cluster.Invalid("cluster_setting", "the cluster can serve at most %d old domains", maxOldDomains).
-			WithHint("list those to keep: paas settings set old-domains=DOMAIN")
+			WithFix("list those to keep", "paas settings set old-domains=DOMAIN")
 	}
 	for _, base := range next.BaseDomains() {
 		taken := cluster.Conflict("domain_taken", "%s cannot be a base domain", base)
@@ -126,7 +125,7 @@ func checkBaseDomains(s *cluster.State, next *cluster.Settings) error {
 			own := name == x.App && x.Redirect == "" && x.Port == 0 && x.Path == ""
 			if x.Host == base || parent == string(base) && !own && (label == "*" || s.LookupApp(name) != nil) {
 				return taken.Because("%s is a custom domain of app %s", x.HostPath(), x.App).
-					WithHint(fmt.Sprintf("remove it first: paas domains remove %s -a %s", x.HostPath(), x.App))
+					WithFix("remove it first", "paas domains remove %s -a %s", x.HostPath(), x.App)
 			}
 		}
 	}
@@ -145,7 +144,7 @@ func checkPublicHost(s *cluster.State, next *cluster.Settings) error {
 	}
 	return cluster.Conflict("domain_taken", "%s cannot be the public URL", next.PublicURL).
 		Because("%s is a domain of app %s", host, app.Name).
-		WithHint("use the base domain: paas settings set public-url=https://" + string(next.Domain))
+		WithFix("use the base domain", "paas settings set public-url=https://%s", next.Domain)
 }
 
 // moveDefaultDomains makes the redirects to an app's default domain, and the paths on it, follow a new base domain.

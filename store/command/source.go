@@ -110,7 +110,7 @@ func storeSource(d *cluster.Draft, u cluster.Unit, s *cluster.Source) {
 
 // NoSource returns the error for an app or a project without a source.
 func NoSource(u cluster.Unit) error {
-	return cluster.NotFound("git_source", "%s has no Git source", u).WithHint("set one: paas source set URL " + u.Flag())
+	return cluster.NotFound("git_source", "%s has no Git source", u).WithFix("set one", "paas source set URL %s", u.Flag())
 }
 
 // RecordSource changes the fields of a source that are not nil. It is refused if the app's source has another ID.

@@ -51,7 +51,7 @@ func liveReviews(d *cluster.Draft, u cluster.Unit) (*cluster.Reviews, error) {
 	}
 	found := d.State().ReviewsOf(u)
 	if found == nil {
-		return nil, cluster.Conflict("reviews", "review apps are off for %s", u.Name()).WithHint("turn them on: paas reviews on " + u.Flag())
+		return nil, cluster.Conflict("reviews", "review apps are off for %s", u.Name()).WithFix("turn them on", "paas reviews on %s", u.Flag())
 	}
 	reviews := *found
 	reviews.Open = slices.Clone(reviews.Open)

@@ -156,7 +156,7 @@ func (c AdvanceUpdate) apply(d *cluster.Draft) (Outcome, error) {
 func identifiedApp(d *cluster.Draft, name cluster.AppName, id cluster.AppID) (cluster.App, error) {
 	app, err := liveApp(d, name)
 	if err == nil && app.Identity() != id {
-		err = cluster.Conflict("destroying", "app %s was destroyed or renamed meanwhile", name).WithHint("list the apps: paas apps")
+		err = cluster.Conflict("destroying", "app %s was destroyed or renamed meanwhile", name).WithFix("list the apps", "paas apps")
 	}
 	return app, err
 }

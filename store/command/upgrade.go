@@ -75,7 +75,8 @@ func (c BeginRollingUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 func CheckNoUpgrade(s *cluster.State) error {
 	if u := s.RollingUpgrade(); u.Active() {
 		return cluster.Conflict("cluster_upgrade", "the cluster is already being upgraded to %s", u.Version).
-			WithHint("follow it: paas cluster upgrade --status\nor stop it: paas cluster upgrade --cancel")
+			WithFixes(cluster.NewFix("follow it", "paas cluster upgrade --status"),
+				cluster.NewFix("or stop it", "paas cluster upgrade --cancel"))
 	}
 	return nil
 }
@@ -140,7 +141,7 @@ func (c CancelRollingUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 	found := d.State().RollingUpgrade()
 	if !found.Active() {
 		return Outcome{}, cluster.Conflict("cluster_upgrade", "no upgrade is in progress").
-			WithHint("see the last one: paas cluster upgrade --status")
+			WithFix("see the last one", "paas cluster upgrade --status")
 	}
 	if found.Cancelling {
 		return Outcome{}, errUnchanged

@@ -22,13 +22,13 @@ func (c CreateUser) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if _, err := d.State().User(u.Name); err == nil {
 		return Outcome{}, cluster.Conflict("user_exists", "user %s already exists", u.Name).
-			WithHint("send another invitation: paas users invite " + string(u.Name) +
-				"\nor change their role: paas users set " + string(u.Name) + " --role ROLE")
+			WithFixes(cluster.NewFix("send another invitation", "paas users invite %s", u.Name),
+				cluster.NewFix("or change their role", "paas users set %s --role ROLE", u.Name))
 	}
 	if n := len(slices.Collect(d.State().Users())); n >= cluster.MaxUsers {
 		return Outcome{}, cluster.Conflict("users", "user %s was not created", u.Name).
 			Because("the cluster has reached the limit of %d users", n).
-			WithHint("remove one: paas users remove NAME")
+			WithFix("remove one", "paas users remove NAME")
 	}
 	given := u.Rights
 	u.Rights, u.Password, u.CreatedAt, u.CreatedBy = cluster.Rights{Role: given.Role}, "", c.At, c.Actor
@@ -114,13 +114,13 @@ func (c UpdateUser) checkAppRole(d *cluster.Draft, u *cluster.User, app cluster.
 	case role > cluster.RoleNone && role <= u.Role:
 		return cluster.Conflict("role_covered", "access to app %s was not changed", app).
 			Because("%s has the cluster-wide role %s, which already includes it", u.Name, u.Role).
-			WithHint("change that role with: paas " + everywhere)
+			WithHint("change that role: paas " + everywhere)
 	case role == cluster.RoleNone && u.Apps[app] == cluster.RoleNone && u.Role > cluster.RoleNone:
 		return cluster.Conflict("role_covered", "%s keeps access to app %s", u.Name, app).
-			Because("%s has the cluster-wide role %s", u.Name, u.Role).WithHint("change that role with: paas " + everywhere)
+			Because("%s has the cluster-wide role %s", u.Name, u.Role).WithHint("change that role: paas " + everywhere)
 	case role == cluster.RoleNone && u.Apps[app] == cluster.RoleNone:
 		return cluster.NotFound("access", "%s has no access to app %s", u.Name, app).
-			WithHint("list the users with access: paas access -a " + string(app))
+			WithFix("list the users with access", "paas access -a %s", app)
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func checkOwnerRemains(b By, before *cluster.State, d *cluster.Draft) error {
 		return nil
 	}
 	return cluster.Conflict("last_owner", "nothing was changed").Because("the cluster must have at least one owner").
-		WithHint("add another owner first: paas users invite NAME --role owner")
+		WithFix("add another owner first", "paas users invite NAME --role owner")
 }
 
 // SetPassword replaces a user's password. It ends all their browser sessions except Keep.

@@ -26,7 +26,7 @@ func (c CreateVolume) apply(d *cluster.Draft) (Outcome, error) {
 	s := d.State()
 	if _, err := s.Volume(c.App, c.Name); err == nil {
 		return Outcome{}, cluster.Conflict("volume_exists", "app %s already has a volume %s", c.App, c.Name).
-			WithHint("choose another name, or attach it: paas volumes attach " + string(c.Name) + " /data -a " + string(c.App))
+			WithFix("choose another name, or attach it", "paas volumes attach %s /data -a %s", c.Name, c.App)
 	}
 	if err := belowVolumeLimit(s, c.App); err != nil {
 		return Outcome{}, err
@@ -38,7 +38,7 @@ func (c CreateVolume) apply(d *cluster.Draft) (Outcome, error) {
 		}
 		if !n.Apps {
 			return Outcome{}, cluster.Conflict("volume_node", "volume %s cannot be created on node %s", c.Name, n.Name).Because("the node does not run apps").
-				WithHint("list the nodes with: paas nodes")
+				WithFix("list the nodes", "paas nodes")
 		}
 	}
 	d.PutVolume(cluster.Volume{ID: nextVolumeID(d), App: c.App, Name: c.Name, Node: c.Node, Owner: s.LookupApp(c.App).ID,
@@ -95,7 +95,7 @@ func destroyable(s *cluster.State, v *cluster.Volume) error {
 	if v.Attached() {
 		first := v.FirstAttachment()
 		return refused.Because("it is attached to %s at %s", first, first.Path).
-			WithHint(fmt.Sprintf("detach it first: paas volumes detach %s -a %s", v.Name, v.App))
+			WithFix("detach it first", "paas volumes detach %s -a %s", v.Name, v.App)
 	}
 	a := s.HolderOf(v)
 	if a == nil {
@@ -106,10 +106,10 @@ func destroyable(s *cluster.State, v *cluster.Volume) error {
 	case err != nil:
 		return nil
 	case n.State != cluster.NodeDown:
-		return refused.Because("%s is still using it", a.Instance()).WithHint("try again when it has stopped; see: paas ps -a " + string(a.App))
+		return refused.Because("%s is still using it", a.Instance()).WithDetails("try again when it has stopped", "paas ps -a %s", a.App)
 	case a.Desired != cluster.DesiredStop:
 		return refused.Because("%s on node %s, which is down, may still be using it", a.Instance(), n.Name).
-			WithHint(fmt.Sprintf("stop it first: paas scale %s=0 -a %s", a.Type, a.App))
+			WithFix("stop it first", "paas scale %s=0 -a %s", a.Type, a.App)
 	}
 	return nil // the node stops it before it removes the data
 }
@@ -212,7 +212,7 @@ func checkNoGuests(s *cluster.State, app cluster.AppName) error {
 func singleUser(s *cluster.State, app cluster.AppName, t cluster.ProcessType, n int) error {
 	volumes := s.AttachedTo(app, t)
 	if a, err := s.App(app); err == nil && a.Service != nil && n > len(volumes) {
-		return cluster.Conflict("service", "%s was not scaled", t).Because("a database has one primary and at most one standby").WithHint(fmt.Sprintf("add a standby: paas databases standby %s on", app))
+		return cluster.Conflict("service", "%s was not scaled", t).Because("a database has one primary and at most one standby").WithFix("add a standby", "paas databases standby %s on", app)
 	}
 	if n <= 1 || len(volumes) == 0 {
 		return nil
@@ -220,7 +220,7 @@ func singleUser(s *cluster.State, app cluster.AppName, t cluster.ProcessType, n 
 	v := volumes[0]
 	return cluster.Conflict("volume_single", "%s cannot have %d replicas", t, n).
 		Because("volume %s is attached to it, which limits it to one replica", v.Name).
-		WithHint(fmt.Sprintf("to run more than one, detach the volume: paas volumes detach %s -a %s", v.Name, v.App))
+		WithFix("to run more than one, detach the volume", "paas volumes detach %s -a %s", v.Name, v.App)
 }
 
 // changeVolume stores a changed copy of a volume, if it exists.

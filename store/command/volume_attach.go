@@ -103,7 +103,7 @@ func (c AttachVolume) check(s *cluster.State, app *cluster.App, v *cluster.Volum
 	}
 	if v.Incomplete {
 		return refused.Because("a copy into it is in progress or was interrupted").
-			WithHint(fmt.Sprintf("wait, or destroy it: paas volumes destroy %s -a %s", v.Name, c.App))
+			WithFix("wait, or destroy it", "paas volumes destroy %s -a %s", v.Name, c.App)
 	}
 	if err := c.checkSharing(s, app, v); err != nil {
 		return err
@@ -116,16 +116,16 @@ func (c AttachVolume) check(s *cluster.State, app *cluster.App, v *cluster.Volum
 	}
 	if policy, ok := app.Autoscale[c.Process]; ok && policy.Max > 1 {
 		return refused.Because("autoscaling may give %s up to %d replicas, and a volume limits it to one", c.Process, policy.Max).
-			WithHint(fmt.Sprintf("turn off autoscaling first: paas autoscale off %s -a %s", c.Process, app.Name))
+			WithFix("turn off autoscaling first", "paas autoscale off %s -a %s", c.Process, app.Name)
 	}
 	if n := app.Scaled(c.Process); n > 1 {
 		return refused.Because("%s has %d replicas, and a volume limits it to one", c.Process, n).
-			WithHint(fmt.Sprintf("scale it to 1 first: paas scale %s=1 -a %s", c.Process, app.Name))
+			WithFix("scale it to 1 first", "paas scale %s=1 -a %s", c.Process, app.Name)
 	}
 	if v.Node != "" {
 		if _, err := s.Node(v.Node); err != nil {
 			return refused.Because("its data is on node %s, which was removed from the cluster", v.Node).
-				WithHint(fmt.Sprintf("rejoin that node, or destroy the volume: paas volumes destroy %s -a %s", v.Name, c.App))
+				WithFix("rejoin that node, or destroy the volume", "paas volumes destroy %s -a %s", v.Name, c.App)
 		}
 	}
 	return c.checkPath(s, app.Name)
@@ -167,7 +167,7 @@ func (c AttachVolume) checkSharing(s *cluster.State, app *cluster.App, v *cluste
 	}
 	for other := range s.VolumesOf(c.App) {
 		if other.Copy.Replaces() == v.ID {
-			return c.refusal().Because("it is being moved or restored").WithHint("wait for that; see: paas volumes -a " + string(c.App))
+			return c.refusal().Because("it is being moved or restored").WithDetails("wait for that", "paas volumes -a %s", c.App)
 		}
 	}
 	for n := range s.Nodes() {
@@ -192,7 +192,7 @@ func (c AttachVolume) colocate(d *cluster.Draft) error {
 		switch {
 		case v.Node != "" && v.Node != all[i].Node:
 			return c.refusal().Because("volumes %s and %s are on different nodes, and a replica runs on one node", all[i].Name, v.Name).
-				WithHint(fmt.Sprintf("list their nodes with: paas volumes -a %s", c.App))
+				WithFix("list their nodes", "paas volumes -a %s", c.App)
 		case v.Node == "" && shared:
 			changeVolume(d, v.App, v.Name, func(v *cluster.Volume) { v.Node = all[i].Node })
 		}
@@ -243,11 +243,11 @@ func (c DetachVolume) apply(d *cluster.Draft) (Outcome, error) {
 	if !slices.ContainsFunc(found.Attachments(), c.selects) {
 		selected := cluster.Attachment{Process: c.Process, Guest: c.Guest}
 		return Outcome{}, cluster.NotFound("process_type", "volume %s is not attached to %.60q", c.Name, selected.String()).
-			WithHint(fmt.Sprintf("see: paas volumes info %s -a %s", c.Name, c.App))
+			WithDetails("", "paas volumes info %s -a %s", c.Name, c.App)
 	}
 	if app.Service != nil {
 		return Outcome{}, cluster.Conflict("service", "volume %s was not detached", c.Name).Because("database %s would start empty", c.App).
-			WithHint(fmt.Sprintf("to replace its data with a backup: paas databases restore %s --in-place", c.App))
+			WithFix("to replace its data with a backup", "paas databases restore %s --in-place", c.App)
 	}
 	if d.State().HolderOf(found) != nil { // an older server may have placed that replica, and recorded no handover
 		d.HandOver(found)

@@ -48,7 +48,7 @@ func (c ReattachVolume) apply(d *cluster.Draft) (Outcome, error) {
 
 func volumeChanged(app cluster.AppName, id cluster.VolumeID) error {
 	return cluster.Conflict("volume_used", "volume %s was not changed", id).Because("it was changed concurrently").
-		WithHint("see: paas volumes -a " + string(app))
+		WithDetails("", "paas volumes -a %s", app)
 }
 
 // checkNoOtherWriter returns an error while a replica on a host other than to may write to v.
@@ -138,7 +138,7 @@ func (c AdoptVolume) check(s *cluster.State, node *cluster.Node) error {
 	refused := cluster.Conflict("volume_exists", "volume %s was not adopted", c.Held.ID)
 	if _, err := s.Volume(c.App, c.Name); err == nil {
 		return refused.Because("app %s already has a volume %s", c.App, c.Name).
-			WithHint(fmt.Sprintf("choose another name: paas volumes adopt %s NAME -a %s", c.Held.ID, c.App))
+			WithFix("choose another name", "paas volumes adopt %s NAME -a %s", c.Held.ID, c.App)
 	}
 	for v := range s.Volumes() {
 		if v.ID == c.Held.ID && (v.App == c.App || v.Node == c.Node || !v.Destroyed) {
@@ -169,10 +169,10 @@ func (c DestroyOrphan) apply(d *cluster.Draft) (Outcome, error) {
 		case other.ID != v.ID:
 		case other.App == "":
 			return Outcome{}, refused.Because("a node is still removing an orphaned volume with that ID").
-				WithHint("try again when that node is up; see: paas nodes")
+				WithDetails("try again when that node is up", "paas nodes")
 		case other.Node == c.Node && s.RefOf(other).Find([]cluster.HeldVolume{c.Held}) == 0:
 			return Outcome{}, refused.Because("app %s may be using it as volume %s", other.App, other.Name).
-				WithHint("see: paas volumes -a " + string(other.App))
+				WithDetails("", "paas volumes -a %s", other.App)
 		}
 	}
 	v.Destroyed = true
@@ -256,7 +256,7 @@ func checkReplaceable(app *cluster.App, v *cluster.Volume, node *cluster.Node) e
 		return pairBusyError(app)
 	case node == nil:
 		return cluster.Conflict("standby", "volume %s was not replaced", v.Name).Because("its node was removed").
-			WithHint(fmt.Sprintf("remove the standby, then add one: paas databases standby %s off", app.Name))
+			WithFix("remove the standby, then add one", "paas databases standby %s off", app.Name)
 	}
 	return nil
 }
@@ -265,7 +265,7 @@ func checkReplaceable(app *cluster.App, v *cluster.Volume, node *cluster.Node) e
 func belowVolumeLimit(s *cluster.State, app cluster.AppName) error {
 	if n := len(slices.Collect(s.VolumesOf(app))); n >= cluster.MaxVolumes {
 		return cluster.Conflict("volume_limit", "app %s has %d volumes", app, n).Because("the limit is %d", cluster.MaxVolumes).
-			WithHint("list them with: paas volumes -a " + string(app))
+			WithFix("list them", "paas volumes -a %s", app)
 	}
 	return nil
 }

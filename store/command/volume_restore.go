@@ -76,7 +76,7 @@ func checkStandbyReplaceable(s *cluster.State, app *cluster.App, kept cluster.Vo
 	}
 	if _, err := s.Node(standby.Node); err != nil || standby.Node == node {
 		return cluster.Conflict("standby", notRestored).Because("the standby's node was removed, or would get the primary too").
-			WithHint(fmt.Sprintf("remove the standby first: paas databases standby %s off", app.Name))
+			WithFix("remove the standby first", "paas databases standby %s off", app.Name)
 	}
 	if _, err := s.Volume(app.Name, kept.KeptStandby()); err == nil {
 		return cluster.Conflict("volume_exists", notRestored).Because("%s already has a volume %s", app.Name, kept.KeptStandby())

@@ -13,7 +13,7 @@ func checkNotMoving(s *cluster.State, v *cluster.Volume) error {
 		if stopsGuest || other.Resumes != "" && v.PathFor(other.Resumes) != "" {
 			return cluster.Conflict("volume_used", "volume %s was not moved", v.Name).
 				Because("it is already being moved").
-				WithHint("wait for that move; see: paas volumes -a " + string(v.App))
+				WithDetails("wait for that move", "paas volumes -a %s", v.App)
 		}
 	}
 	return nil

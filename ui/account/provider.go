@@ -97,7 +97,7 @@ func providerError(code string) error {
 	}
 	e = e.Because("the identity provider returned: %s", strings.ReplaceAll(code, "_", " "))
 	if code == "invalid_scope" {
-		return e.WithHint("ask an owner of this cluster to set the provider again with --scopes email,profile")
+		return e.WithFlags("ask an owner of this cluster to set the provider again", "scopes=email,profile")
 	}
 	return e
 }

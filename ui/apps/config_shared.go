@@ -66,7 +66,7 @@ func sharedValue(ctx context.Context, v *web.Visit, name cluster.ProjectName, ke
 	value, found := all[key]
 	if err == nil && !found {
 		err = cluster.NotFound("config", "project %s has no variable %s", name, cluster.Quote(key)).
-			WithHint("list them: paas config -p " + string(name))
+			WithFix("list them", "paas config -p %s", name)
 	}
 	return &api.ConfigValue{Key: key, Value: value}, err
 }

@@ -49,5 +49,5 @@ func checkUnused(ctx context.Context, v *web.Visit, name cluster.ProjectName) er
 		return web.IgnoreNotFound(err)
 	}
 	return cluster.Conflict("project", "the repository was not connected").Because("project %s already exists", name).
-		WithHint("choose another name, or connect it to that project: paas source set URL -p " + string(name))
+		WithFix("choose another name, or connect it to that project", "paas source set URL -p %s", name)
 }

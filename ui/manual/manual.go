@@ -58,7 +58,7 @@ func showPage(_ context.Context, v *web.Visit) (*web.View, error) {
 	name := v.Request.PathValue("page")
 	s, ok := docs.Open(name)
 	if !ok {
-		return nil, cluster.NotFound("page", "the manual has no such page").WithHint("see: paas help")
+		return nil, cluster.NotFound("page", "the manual has no such page").WithDetails("", "paas help")
 	}
 	return v.ClusterView("manual", s.Title+" · Manual", "/manual").With("paas help "+s.Ref, articleAt(name, s)), nil
 }

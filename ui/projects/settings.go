@@ -69,7 +69,7 @@ func askRemoveApp(ctx context.Context, v *web.Visit) (*web.View, error) {
 	name := cluster.AppName(v.Request.PathValue("service"))
 	if !slices.ContainsFunc(info.Apps, func(a api.AppInfo) bool { return a.Name == name }) {
 		return nil, cluster.NotFound("project", "project %s has no app %s", info.Name, cluster.Quote(string(name))).
-			WithHint("list its apps: paas projects info " + string(info.Name))
+			WithFix("list its apps", "paas projects info %s", info.Name)
 	}
 	return web.Confirm(v.ProjectView(info, "", "", "/settings"), &web.Confirmation{
 		Question: fmt.Sprintf("Take %s out of %s?", name, info.Name),

@@ -48,7 +48,7 @@ func askApproveCommit(ctx context.Context, v *web.Visit) (*web.View, error) {
 	held := status.Approval
 	if held == nil || held.ID != v.Request.PathValue("plan") {
 		return nil, cluster.Conflict("approval", "the commit cannot be approved").Because("its plan no longer waits").
-			WithHint("review the newest commit: paas source -p " + string(p.Name))
+			WithFix("review the newest commit", "paas source -p %s", p.Name)
 	}
 	reasons := web.Changes{Title: "It needs an approval because it"}
 	for _, reason := range held.Reasons {

@@ -88,7 +88,7 @@ func askApproval(ctx context.Context, v *web.Visit) (*web.View, error) {
 		}
 	}
 	return nil, cluster.Conflict("review_commit", "the commit cannot be approved").
-		Because("its pull request is closed, or has a newer commit").WithHint("list the commits: paas reviews " + v.Unit().Flag())
+		Because("its pull request is closed, or has a newer commit").WithFix("list the commits", "paas reviews %s", v.Unit().Flag())
 }
 
 // approvalEffect has the full hash, because a short one can be forged.

@@ -181,7 +181,7 @@ func (a *Autoscaler) info(st *cluster.State, app *cluster.App, t cluster.Process
 	if release, err := st.Release(app.Name, app.Current); err != nil {
 		why = "the app has not been deployed yet"
 	} else if _, ok := release.Processes[t]; !ok {
-		why = fmt.Sprintf("%s has no such process type; remove its autoscaling with: paas autoscale off %s -a %s",
+		why = fmt.Sprintf("%s has no such process type; remove its autoscaling: paas autoscale off %s -a %s",
 			app.Current, t, app.Name)
 	} else if w := a.histories[scaledType{app.Name, t}]; w != nil {
 		why = w.why
@@ -223,7 +223,7 @@ func (a *Autoscaler) EndAutoscale(ctx context.Context, name cluster.AppName, t c
 	}
 	if _, ok := app.Autoscale[t]; !ok {
 		return cluster.NotFound("autoscale", "%s of app %s is not autoscaled", t, name).
-			WithHint("list autoscaled processes: paas autoscale -a " + string(name))
+			WithFix("list autoscaled processes", "paas autoscale -a %s", name)
 	}
 	_, err = a.Store.Propose(ctx, command.SetAutoscale{By: a.By(ctx), App: name, Of: t})
 	return err

@@ -14,7 +14,7 @@ const maxPath = 4096
 func (s *terminalService) Copy(ctx context.Context, in mesh.CopyRequest, t mesh.Terminal) (int, error) {
 	if !strings.HasPrefix(in.Path, "/") || len(in.Path) > maxPath || strings.ContainsRune(in.Path, 0) {
 		return 0, cluster.Invalid("path", "nothing was copied").Because("%.60q is not an absolute path", in.Path).
-			WithHint("start it with a slash: paas cp FILE web.1:/data/")
+			WithFix("start it with a slash", "paas cp FILE web.1:/data/")
 	}
 	a, calls, err := s.replica(ctx, in.App, in.Instance)
 	if err != nil {

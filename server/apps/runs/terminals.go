@@ -141,7 +141,7 @@ func (s *terminalService) audit(ctx context.Context, action, what string, app cl
 
 func requireCommand(command []string) error {
 	if len(command) == 0 || command[0] == "" {
-		return cluster.Invalid("command", "no command was given").WithHint("put it after --, as in: paas run -- ls -l")
+		return cluster.Invalid("command", "no command was given").WithFix("put it after --, as in", "paas run -- ls -l")
 	}
 	return nil
 }
@@ -170,7 +170,7 @@ func (s *terminalService) replica(ctx context.Context, app cluster.AppName, name
 	a := runningInstance(st, app, name)
 	if a == nil {
 		return nil, nil, cluster.NotFound("instance", "app %s has no running replica %.60q", app, name).
-			WithHint("list the replicas with: paas ps -a " + string(app))
+			WithFix("list the replicas", "paas ps -a %s", app)
 	}
 	calls, err := s.node(a.Node)
 	return a, calls, err

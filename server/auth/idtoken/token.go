@@ -33,7 +33,7 @@ func Rejected(reason string, args ...any) *cluster.Error {
 
 // Parse decodes a JWT without verifying it. It accepts only public-key algorithms.
 func Parse(text cluster.Redacted) (*Token, error) {
-	invalid := Rejected("it is not a JWT that is signed with a public-key algorithm").WithHint("see: paas help login")
+	invalid := Rejected("it is not a JWT that is signed with a public-key algorithm").WithDetails("", "paas help login")
 	signed, err := jose.ParseSignedCompact(text.Reveal(), []jose.SignatureAlgorithm{jose.RS256, jose.RS384, jose.RS512,
 		jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA})
 	if err != nil {

@@ -60,7 +60,7 @@ func NewVerifier(guard func(inside bool) outgoing.Guard) *Verifier {
 func (v *Verifier) CheckIssuer(ctx context.Context, r *cluster.CIRule) error {
 	if _, err := v.fetch(ctx, issuer{r.Issuer, r.CA, r.Inside}); err != nil {
 		return cluster.Invalid("issuer", "cannot get the keys of issuer %s", r.Issuer).Because("%s", explain(err)).
-			WithHint("see the issuer URL of each CI system: paas help token allow")
+			WithFix("see the issuer URL of each CI system", "paas help token allow")
 	}
 	return nil
 }

@@ -115,10 +115,10 @@ func (s *Service) find(ctx context.Context, id cluster.VolumeID, node string) (l
 	switch found := slices.DeleteFunc(s.list(ctx, st), func(v located) bool { return v.id() != id || on != "" && v.node.ID != on }); {
 	case len(found) == 0:
 		return located{}, cluster.NotFound("volume", "no orphaned volume %s", cluster.Quote(string(id))).
-			Because("no node has it, or its cluster is running").WithHint("list them with: paas volumes orphans")
+			Because("no node has it, or its cluster is running").WithFix("list them", "paas volumes orphans")
 	case found[0].node != found[len(found)-1].node:
 		return located{}, cluster.Conflict("volume_node", "more than one node has an orphaned volume %s", id).
-			WithHint("choose one with --node; see: paas volumes orphans")
+			WithDetails("choose one with --node", "paas volumes orphans")
 	default:
 		return found[0], nil
 	}
@@ -138,7 +138,7 @@ func (s *Service) AdoptVolume(ctx context.Context, id cluster.VolumeID, in api.A
 	c.Held = cluster.HeldVolume{ID: s.nextID(st), App: c.App, Name: c.Name, Born: c.At.UnixNano(), DockerName: v.Held.DockerName}
 	if _, err := st.Volume(c.App, c.Name); err == nil {
 		return nil, cluster.Conflict("volume_exists", "volume %s was not adopted", id).Because("app %s already has a volume %s", c.App, c.Name).
-			WithHint(fmt.Sprintf("choose another name: paas volumes adopt %s NAME -a %s", id, c.App))
+			WithFix("choose another name", "paas volumes adopt %s NAME -a %s", id, c.App)
 	}
 	if _, _, err := command.Apply(st, st.Index()+1, c); err != nil { // before the node changes anything
 		return nil, err
@@ -166,7 +166,7 @@ func (s *Service) nextID(st *cluster.State) cluster.VolumeID {
 func (s *Service) DestroyOrphanedVolume(ctx context.Context, id cluster.VolumeID, node string, confirm cluster.VolumeID) error {
 	if id.Foreign() {
 		return cluster.Conflict("volume_used", "volume %s was not destroyed", cluster.Quote(string(id))).Because("it belongs to another cluster").
-			WithHint("if that cluster is gone for good, adopt the volume and then destroy it: paas volumes adopt --help")
+			WithFix("if that cluster is gone for good, adopt the volume and then destroy it", "paas volumes adopt --help")
 	}
 	return s.VolumeServices.DestroyOrphanedVolume(ctx, id, node, confirm)
 }

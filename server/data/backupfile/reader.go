@@ -46,7 +46,7 @@ func Explain(err error) error {
 		return err
 	}
 	return Damaged("it is corrupt or truncated").
-		WithHint("copy it again, or use another backup; check it with: paas backup verify FILE").Wrap(err)
+		WithFix("copy it again, or use another backup; check it", "paas backup verify FILE").Wrap(err)
 }
 
 // Reader is a backup whose state was read and verified.

@@ -3,7 +3,6 @@ package backups
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -87,7 +86,7 @@ func (m *Manager) BackUp(
 			result, err := k.testRestore(ctx, r)
 			if err != nil && k.replicator.Damaged(k.replicator.Summary().Full) {
 				err = cluster.Conflict("data_backup", "the latest backup failed its restore test").Because("%s", control.FailureText(err)).
-					WithHint(fmt.Sprintf("a new backup stores the damaged part again: paas volumes backup %s -a %s", volume, app))
+					WithFix("a new backup stores the damaged part again", "paas volumes backup %s -a %s", volume, app)
 			}
 			return "the latest backup can be restored: " + result, control.Explain(err, "the latest backup failed its restore test", app)
 		}
@@ -106,11 +105,11 @@ func (m *Manager) keeperFor(ctx context.Context, app cluster.AppName, volume clu
 	}
 	if PendingArchive(m.Store.State(), v) != nil {
 		return nil, cluster.Conflict("data_backup", "volume %s is still being restored from the bucket", volume).
-			WithHint("follow its progress: paas events -a " + string(app))
+			WithFix("follow its progress", "paas events -a %s", app)
 	}
 	if action == api.BackUpNow && !v.Written {
 		return nil, cluster.Conflict("data_backup", "the backup was not created").Because("volume %s has no data yet", volume).
-			WithHint("attach it first: paas volumes attach " + string(volume) + " /data")
+			WithFix("attach it first", "paas volumes attach %s /data", volume)
 	}
 	if action == api.BackUpOn || action == api.BackUpOff || action == api.BackUpNow && m.Store.State().ArchiveOf(app, volume) == nil {
 		undecided := action == api.BackUpNow && m.Store.State().Settings().FeatureLevel >= cluster.LevelBackupDefaults
@@ -122,7 +121,7 @@ func (m *Manager) keeperFor(ctx context.Context, app cluster.AppName, volume clu
 	x := m.Store.State().ArchiveOf(app, volume)
 	if x == nil {
 		return nil, cluster.NotFound("data_backup", "volume %s has no backups", volume).
-			WithHint(fmt.Sprintf("create one: paas volumes backup %s -a %s", volume, app))
+			WithFix("create one", "paas volumes backup %s -a %s", volume, app)
 	}
 	return m.keeper(ctx, x.ID)
 }

@@ -69,7 +69,7 @@ func (m *Manager) ChooseInPlace(ctx context.Context, r *control.Report, app *clu
 		both, _ := app.Service.WithExtensions(was.Extensions...) // stored names are valid
 		if was.Volume() != app.Service.Volume() || len(both.Extensions) > len(app.Service.Extensions) {
 			return cluster.Conflict("service", NotRestored).Because("the backup is of an earlier %s with another version or more extensions", was.Kind).
-				WithHint(fmt.Sprintf("restore it to a new database: paas databases restore %s NEW", app.Name))
+				WithFix("restore it to a new database", "paas databases restore %s NEW", app.Name)
 		}
 	}
 	m.warnOfLoss(ctx, r, k, to)
@@ -117,7 +117,7 @@ func (k *archiveKeeper) choose(moment time.Time) (*Restoration, error) {
 	spans, refused := all.Summary().Spans, cluster.NotFound("data_backup", "nothing was restored")
 	if len(spans) == 0 {
 		return nil, refused.Because("no backup of %s is complete", k.record().App).
-			WithHint("see why: paas volumes backups -a " + string(k.record().App))
+			WithFix("see why", "paas volumes backups -a %s", k.record().App)
 	}
 	newest := spans[len(spans)-1].To
 	if moment.IsZero() {
@@ -126,7 +126,7 @@ func (k *archiveKeeper) choose(moment time.Time) (*Restoration, error) {
 	pieces := all.For(moment)
 	if pieces == nil {
 		return nil, refused.Because("no backup covers %s", format.Second(moment)).
-			WithHint("omit --to for the latest data, or list the times that can be restored: paas volumes backups -a " + string(k.record().App))
+			WithFix("give no time for the latest data, or list the times that can be restored", "paas volumes backups -a %s", k.record().App)
 	}
 	return &Restoration{archiveKeeper: k, pieces: pieces, moment: cluster.Earlier(moment, pieces.End())}, nil
 }

@@ -29,7 +29,7 @@ func (m *Manager) DownloadBackup(
 	backup, err := m.backupToDownload(ctx, app, volume, in)
 	if e, ok := errors.AsType[*cluster.Error](err); ok && e.Message == NotRestored {
 		return cluster.Errorf(e.Kind, e.Code, notDownloaded).Because("%s", e.Reason).
-			WithHint("list the backups: paas volumes backups -a " + string(app))
+			WithFix("list the backups", "paas volumes backups -a %s", app)
 	}
 	if err != nil {
 		return control.Explain(err, notDownloaded, app)
@@ -90,7 +90,7 @@ func (r *Restoration) downloader(database string) (func(context.Context, io.Writ
 		}
 	}
 	return nil, cluster.Conflict("data_backup", notDownloaded).Because("the backup is of a database that was destroyed or upgraded").
-		WithHint(fmt.Sprintf("restore it, and export the copy: paas databases restore %s NEW", x.App))
+		WithFix("restore it, and export the copy", "paas databases restore %s NEW", x.App)
 }
 
 // dump restores a database in a container of its own, which has no links and no volume, and writes a dump of that.

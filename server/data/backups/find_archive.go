@@ -22,7 +22,8 @@ func (m *Manager) archiveAt(ctx context.Context, app cluster.AppName, volume clu
 	if len(all) == 0 {
 		return nil, cluster.NotFound("data_backup", "nothing was restored").
 			Because("%.60q has no backups", cmp.Or(string(volume), string(app))).
-			WithHint("create one: paas databases backup NAME, or paas volumes backup NAME")
+			WithFixes(cluster.NewFix("create one", "paas databases backup NAME"),
+				cluster.NewFix("or for a volume", "paas volumes backup NAME"))
 	}
 	for _, x := range all { // after a rename, the archive in use may be older than one that ended
 		if x.EndedAt.IsZero() && (moment.IsZero() || !x.CreatedAt.After(moment)) {

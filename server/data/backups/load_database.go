@@ -65,7 +65,7 @@ func (r *Restoration) Fill(ctx context.Context, progress *control.Report, v *clu
 				to = cluster.Earlier(to, r.pieces[0].Time().Add(-time.Millisecond))
 			}
 			return cluster.Conflict("data_backup", "nothing was restored").Because("%s", control.FailureText(err)).
-				WithHint("restore the last time that works: add --to " + to.Format(time.RFC3339Nano))
+				WithFlags("restore the last time that works", "to="+to.Format(time.RFC3339Nano))
 		}
 	}
 	return control.Explain(err, "nothing was restored", r.record().App)

@@ -153,7 +153,7 @@ func createCommand(
 		return c, err
 	}
 	if c.Service.Cache = in.Cache; in.Cache && !recipe.Cache {
-		return c, cluster.Invalid("service_kind", "%s cannot be a cache", recipe.Kind).WithHint("omit --cache")
+		return c, cluster.Invalid("service_kind", "%s cannot be a cache", recipe.Kind).WithoutFlag("cache")
 	}
 	if !in.Cache && in.Parent == "" {
 		c.Archive = cluster.ArchiveID(identity.NewID())

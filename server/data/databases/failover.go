@@ -73,7 +73,8 @@ func (s *Manager) failOver(ctx context.Context, r *control.Report, app *cluster.
 	standby := s.Store.State().Member(app.Name, app.Service.Standby())
 	if !s.reachable(app, app.Service.Standby()) {
 		return "", refused.Because("it is not running").
-			WithHint(fmt.Sprintf("see why: paas ps -a %s\nor restore a backup: paas databases restore %[1]s NEW", app.Name))
+			WithFixes(cluster.NewFix("see why", "paas ps -a %s", app.Name),
+				cluster.NewFix("or restore a backup", "paas databases restore %s NEW", app.Name))
 	}
 	if err := s.beginFailover(ctx, r, app, in.AcceptLoss); err != nil {
 		return "", err
@@ -87,12 +88,12 @@ func (s *Manager) failOver(ctx context.Context, r *control.Report, app *cluster.
 	case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil:
 		v := s.watcherOf(app.Name).View()
 		return "", refused.Because("it is not ready yet: %s", cmp.Or(v.Standby.Status.Reason, "no response")).
-			WithHint(fmt.Sprintf("the failover continues; follow it: paas databases logs %s\n"+
-				"or start the primary's node, or restore a backup: paas databases restore %[1]s NEW", app.Name))
+			WithFixes(cluster.NewFix("the failover continues; follow it", "paas databases logs %s", app.Name),
+				cluster.NewFix("or start the primary's node, or restore a backup", "paas databases restore %s NEW", app.Name))
 	case err != nil:
 		return "", err
 	case now.Service.Swapped == app.Service.Swapped:
-		return "", refused.Because("it did not receive all of the primary's transaction log").WithHint("see why: paas databases logs " + string(app.Name))
+		return "", refused.Because("it did not receive all of the primary's transaction log").WithFix("see why", "paas databases logs %s", app.Name)
 	}
 	if now.Pair != nil && now.Pair.Failover != nil && now.Pair.Failover.Version > app.Pair.Version {
 		r.Warn("the primary did not stop cleanly: " + now.Pair.Failover.String())

@@ -3,7 +3,6 @@ package databases
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -70,7 +69,7 @@ func (s linkService) plan(
 	if app.Service != nil && to.Service == nil && len(in.Databases) > 0 {
 		return nil, nil, cluster.Conflict("link", "app %s was not linked to %s", app.Name, in.To).
 			Because("%s is a database; only an app can be linked to a database", app.Name).
-			WithHint(fmt.Sprintf("put the app first: paas link %s %s --databases %s", in.To, app.Name, strings.Join(in.Databases, ",")))
+			WithFix("put the app first", "paas link %s %s --databases %s", in.To, app.Name, strings.Join(in.Databases, ","))
 	}
 	link, _ := app.LinkTo(in.To)
 	usual, url, err := s.urlOf(st, to, link.Host)
@@ -111,7 +110,7 @@ func (s linkService) databaseURLs(to *cluster.App, host cluster.Hostname, names 
 	_, recipe, err := nodeio.ServiceIn(s.Store.State(), to.Name)
 	if err != nil || !recipe.Has(services.AddDatabases) {
 		return nil, cluster.Invalid("link", "the link was not changed").Because("%s has no named databases", to.Name).
-			WithHint("omit --databases")
+			WithoutFlag("databases")
 	}
 	for _, name := range names {
 		url, err := serviceURL(s.Deployer.Plane, to, recipe, host, services.LinkedDatabase(name))

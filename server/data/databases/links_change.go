@@ -1,7 +1,6 @@
 package databases
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -124,6 +123,6 @@ func (c *linkChange) checkFiles(after *datarefs.Resolver, old cluster.Link) erro
 	}
 	return cluster.Conflict("link", "app %s was not linked to %s", c.app.Name, c.link.To).
 		Because("its variables would move, but its mounted %s would stay with %s", strings.Join(paths, ", "), old.To).
-		WithHint(fmt.Sprintf("change the database in the Compose file, which moves both, and run: paas apply\n"+
-			"or add a second link: paas link %s %s --as NAME", c.app.Name, c.link.To))
+		WithFixes(cluster.NewFix("change the database in the Compose file, which moves both, and apply it", "paas apply"),
+			cluster.NewFix("or add a second link", "paas link %s %s --as NAME", c.app.Name, c.link.To))
 }

@@ -1,7 +1,6 @@
 package databases
 
 import (
-	"fmt"
 	"slices"
 
 	"paas/api"
@@ -33,10 +32,10 @@ func choosePool(st *cluster.State, app, to *cluster.App, variable string, in api
 		return poolChoice{}, nil
 	case err != nil || !recipe.OffersPool():
 		return poolChoice{}, cluster.Invalid("link", "the link was not changed").Because("%s is not a Postgres database", to.Name).
-			WithHint("omit --pool")
+			WithoutFlag("pool")
 	}
 	return poolChoice{}, cluster.Conflict("link", "the link was not changed").Because("%s has no connection pool yet", to.Name).
-		WithHint(fmt.Sprintf("install one, which restarts the database: paas databases upgrade %s --extensions %s", to.Name, services.PoolExtension))
+		WithFix("install one, which restarts the database", "paas databases upgrade %s --extensions %s", to.Name, services.PoolExtension)
 }
 
 // route returns a URL of the database at host with the chosen port.

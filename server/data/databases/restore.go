@@ -28,7 +28,7 @@ func (s *Manager) restore(ctx context.Context, r *control.Report, in api.CreateS
 	}
 	if in.Connections != 0 {
 		return nil, cluster.Invalid("plan", "nothing was restored").Because("a restore keeps the connection limit").
-			WithHint("change it afterwards: paas databases scale " + string(in.Name) + " --connections 100")
+			WithFix("change it afterwards", "paas databases scale %s --connections 100", in.Name)
 	}
 	if _, err := s.Store.State().App(in.Name); err == nil {
 		return nil, cluster.Conflict("service", "nothing was restored").

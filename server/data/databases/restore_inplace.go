@@ -23,7 +23,7 @@ func (s *Manager) RestoreNeeds(st *cluster.State, v *cluster.Volume) (sizeBytes 
 	process.MemoryBytes = min(process.MemoryBytes, planOf(st, v.App).MemoryBytes)
 	if reasons := scheduler.NoRoomFor(st, "", process, v.Node); reasons != nil {
 		return 0, cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "there is no room to restore %s while it runs", v.App).
-			Because("%s", strings.Join(reasons, "; ")).WithHint("stop an app on that node for now; see: paas nodes")
+			Because("%s", strings.Join(reasons, "; ")).WithDetails("stop an app on that node for now", "paas nodes")
 	}
 	if m := s.stateOf(v.App).measured.Load(); m != nil {
 		if i := slices.Index(m.Names, metric.ServiceSize); i >= 0 {

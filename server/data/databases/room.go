@@ -2,7 +2,6 @@ package databases
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 
 	"paas/cluster"
@@ -32,7 +31,7 @@ func roomOn(st *cluster.State, name cluster.AppName, plan services.Plan, node cl
 	}
 	return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node has room for plan %s; nothing was changed",
 		plan).Because("%s", strings.Join(reasons, "; ")).
-		WithHint("choose a smaller one with --plan: " + services.Plans())
+		WithFlags("choose a smaller one of "+services.Plans(), "plan=PLAN")
 }
 
 // CheckRollback calls RoomFor if a rollback gives a service an earlier plan. It also refuses a release that lacks an
@@ -49,7 +48,7 @@ func (s *Manager) CheckRollback(st *cluster.State, c command.Rollback) error {
 		if missing := services.MissingExtensions(installed, release); len(missing) > 0 {
 			return cluster.Conflict("service", "cannot roll back to %s of %s", release.Version, c.App).
 				Because("its image lacks %s, which the data may need", strings.Join(missing, " and ")).
-				WithHint("to change only the plan: paas databases scale " + string(c.App) + " --plan PLAN")
+				WithFix("to change only the plan", "paas databases scale %s --plan PLAN", c.App)
 		}
 		if err := checkKeepsTLS(st, app, current, release); err != nil {
 			return err
@@ -70,6 +69,6 @@ func checkKeepsTLS(st *cluster.State, app *cluster.App, current, target *cluster
 	}
 	return cluster.Conflict("service", "cannot roll back to %s of %s", target.Version, app.Name).
 		Because("that release has no TLS, which linked apps such as %s may require", linked[0]).
-		WithHint(fmt.Sprintf("unlink each app, roll back, and link it again: paas unlink %s %s\n"+
-			"to change only the plan: paas databases scale %[2]s --plan PLAN", linked[0], app.Name))
+		WithFixes(cluster.NewFix("unlink each app, roll back, and link it again", "paas unlink %s %s", linked[0], app.Name),
+			cluster.NewFix("to change only the plan", "paas databases scale %s --plan PLAN", app.Name))
 }

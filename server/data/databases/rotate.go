@@ -127,8 +127,8 @@ func missingUser(database cluster.AppName, app *cluster.App, key string) error {
 	}
 	return cluster.Conflict("service", "the old password is still valid").
 		Because("%s of %s contains the password outside a URL, and no variable refers to its user, which changes too", key, app.Name).
-		WithHint(fmt.Sprintf("refer to both: paas config set 'DB_USER:=${%s.user}' '%s:=${%[1]s.password}' -a %[3]s\n"+
-			"then rotate again: paas databases rotate %[1]s", database, key, app.Name))
+		WithFixes(cluster.NewFix("refer to both", "paas config set 'DB_USER:=${%s.user}' '%s:=${%s.password}' -a %s", database, key, database, app.Name),
+			cluster.NewFix("then rotate again", "paas databases rotate %s", database))
 }
 
 // renewedValues gives the kept releases of an app the new login of a database.

@@ -34,9 +34,9 @@ func checkFiles(c *control.Plane, st *cluster.State, database cluster.AppName, p
 // stalePassword returns the error for a variable or file of a Compose service that has the old password.
 func stalePassword(database cluster.AppName, app *cluster.App, where string) error {
 	return cluster.Conflict("service", "the old password is still valid").Because("%s of %s contains it", where, app.Name).
-		WithHint(fmt.Sprintf("if you pasted the password, get the new one: paas databases info %s --url\n"+
-			"release the project with the new password: paas apply\n"+
-			"then rotate again: paas databases rotate %[1]s", database))
+		WithFixes(cluster.NewFix("if you pasted the password, get the new one", "paas databases info %s --url", database),
+			cluster.NewFix("release the project with the new password", "paas apply"),
+			cluster.NewFix("then rotate again", "paas databases rotate %s", database))
 }
 
 // rollbackWarnings names the newest release of each linked app whose files have the old password.

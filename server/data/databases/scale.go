@@ -37,7 +37,7 @@ func (s *Manager) ScaleService(ctx context.Context, name cluster.AppName, in api
 		if missing := services.MissingExtensions(*app.Service, now); len(missing) > 0 {
 			return nil, cluster.Conflict("service", "%s was not scaled", name).
 				Because("the installation of %s is unfinished", strings.Join(missing, " and ")).
-				WithHint("finish it first: paas databases upgrade " + string(name))
+				WithFix("finish it first", "paas databases upgrade %s", name)
 		}
 		if err := RoomFor(st, name, *app.Service, plan); err != nil {
 			return nil, err

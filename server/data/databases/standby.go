@@ -31,14 +31,14 @@ func (s *Manager) ChangeStandby(
 		case app.Pair != nil && app.Pair.Phase == cluster.PairUnconfirmed && !in.AcceptLoss:
 			return "", cluster.Conflict("standby", "the standby of %s was not changed", name).
 				Because("the cluster was restored, and a database that has not responded may have the newest data").
-				WithHint(fmt.Sprintf("start both nodes; to find them: paas databases info %s\n"+
-					"or discard the standby's data: paas databases standby %[1]s off --accept-loss\n"+
-					"or the primary's: paas databases fail-over %[1]s --accept-loss", name))
+				WithFixes(cluster.NewFix("start both nodes; to find them", "paas databases info %s", name),
+					cluster.NewFix("or discard the standby's data", "paas databases standby %s off --accept-loss", name),
+					cluster.NewFix("or the primary's", "paas databases fail-over %s --accept-loss", name))
 		case in.Action == api.StandbyAsync || in.Action == api.StandbySync:
 			return fmt.Sprintf("the standby of %s is in sync", name), s.addStandby(ctx, r, name, in)
 		case app.Pair == nil:
 			return "", cluster.Conflict("standby", "%s has no standby", name).
-				WithHint(fmt.Sprintf("add one: paas databases standby %s on", name))
+				WithFix("add one", "paas databases standby %s on", name)
 		case in.Action == api.StandbyFailOver:
 			return s.failOver(ctx, r, app, in)
 		}
@@ -89,9 +89,9 @@ func checkStandbyMode(recipe *services.Recipe, action string) error {
 	switch {
 	case !recipe.Has(services.Follow):
 		return cluster.Invalid("standby", "paas does not support a standby for %s", recipe.Kind).
-			WithHint("if its node is lost, restore a backup: paas databases restore NAME NEW")
+			WithFix("if its node is lost, restore a backup", "paas databases restore NAME NEW")
 	case action == api.StandbySync && !recipe.Sync:
-		return cluster.Invalid("standby", "%s does not support a synchronous standby", recipe.Kind).WithHint("omit --sync")
+		return cluster.Invalid("standby", "%s does not support a synchronous standby", recipe.Kind).WithoutFlag("sync")
 	}
 	return nil
 }
@@ -138,8 +138,9 @@ func (s *Manager) awaitInSync(ctx context.Context, r *control.Report, name clust
 		case v.Pair != nil && v.Is(v.Standby, failover.Standby) && v.Mismatched():
 			return cluster.Conflict("standby", "the standby of %s is not replicating from the primary", name).
 				Because("its volume contains another database, which paas does not overwrite").
-				WithHint(fmt.Sprintf("use that data: paas databases fail-over %s --accept-loss\n"+
-					"or discard it: paas databases standby %[1]s off; paas volumes destroy %s -a %[1]s", name, app.Service.StandbyVolume()))
+				WithFixes(cluster.NewFix("use that data", "paas databases fail-over %s --accept-loss", name),
+					cluster.NewFix("or discard it", "paas databases standby %s off", name),
+					cluster.NewFix("then", "paas volumes destroy %s -a %s", app.Service.StandbyVolume(), name))
 		}
 		checkVolumeNodes(st, nodes, name, app.Service.Volume(), app.Service.StandbyVolume())
 		if err := s.AwaitChange(ctx, st, time.Second); err != nil {
@@ -170,8 +171,8 @@ func standbyNodeOf(st *cluster.State, app *cluster.App, asked string) (node clus
 		if n, err := st.Node(left.Node); err != nil || n.State != cluster.NodeUp || node != "" && node != n.ID {
 			return "", cluster.Conflict("standby", "the standby was not changed").
 				Because("its data is on %s, which is down or is not the requested node", control.NodeName(st, left.Node)).
-				WithHint(fmt.Sprintf("discard that data first: paas databases standby %s off; paas volumes destroy "+
-					"%s -a %[1]s", app.Name, left.Name))
+				WithFixes(cluster.NewFix("discard that data first", "paas databases standby %s off", app.Name),
+					cluster.NewFix("then", "paas volumes destroy %s -a %s", left.Name, app.Name))
 		}
 		node = left.Node
 	}
@@ -195,7 +196,7 @@ func nodeForStandby(st *cluster.State, primary cluster.NodeID, plan services.Pla
 	if node == "" {
 		return "", cluster.Errorf(cluster.KindUnplaceable, "unplaceable",
 			"no node has room for a standby; nothing was changed").Because("%s", strings.Join(reasons, "; ")).
-			WithHint("add a node: paas join create")
+			WithFix("add a node", "paas join create")
 	}
 	return node, nil
 }

@@ -27,7 +27,7 @@ func (s *Manager) UpgradeService(
 	}
 	if len(in.Extensions) > 0 { // both databases need them, or the old one could not follow the new one
 		return nil, cluster.Invalid("service", "nothing was changed").Because("a major upgrade cannot add extensions").
-			WithHint("add them separately: paas databases upgrade " + string(name) + " --extensions NAME")
+			WithFix("add them separately", "paas databases upgrade %s --extensions NAME", name)
 	}
 	return s.RunTask(ctx, name, send, "the upgrade failed; apps still use the same database",
 		func(r *control.Report) (string, error) {
@@ -41,7 +41,7 @@ func (s *Manager) UpgradeService(
 				return s.beginUpgrade(ctx, r, app, recipe, in)
 			case app.Upgrade == nil:
 				return "", cluster.Conflict("service", "%s is not being upgraded", name).
-					WithHint(fmt.Sprintf("start an upgrade: paas databases upgrade %s --version VERSION", name))
+					WithFix("start an upgrade", "paas databases upgrade %s --version VERSION", name)
 			}
 			serving, following := name, app.Upgrade.Other
 			if err := s.Authorize(command.MoveUpgrade{By: s.By(ctx), App: name}); err != nil {
@@ -81,7 +81,7 @@ func (s *Manager) awaitUpgradeEnd(ctx context.Context, r *control.Report, name c
 func (s *Manager) extend(ctx context.Context, r *control.Report, name cluster.AppName, names []string) (*api.DeployResult, error) {
 	if len(names) == 0 {
 		return nil, cluster.Invalid("service", "no extension was added").Because("none was specified").
-			WithHint("for example: paas databases upgrade " + string(name) + " --extensions pgvector")
+			WithFix("for example", "paas databases upgrade %s --extensions pgvector", name)
 	}
 	app, recipe, err := nodeio.ServiceIn(s.Store.State(), name)
 	if err != nil {
@@ -129,13 +129,13 @@ func (s *Manager) successorOf(ctx context.Context, app *cluster.App, recipe *ser
 	case !recipe.Has(services.Publish):
 		return wish, cluster.Invalid("service_version", refusal).
 			Because("paas cannot replicate %s to another major version", recipe.Kind).
-			WithHint("create a new database, and move the data manually: paas databases export NAME FILE")
+			WithFix("create a new database, and move the data manually", "paas databases export NAME FILE")
 	case slices.Index(recipe.Versions, in.Version) <= slices.Index(recipe.Versions, app.Service.Version):
 		return wish, cluster.Invalid("service_version", refusal).Because("%s runs %s", app.Name, app.Service).
 			WithHint("choose a later version from: " + strings.Join(recipe.Versions, ", "))
 	case len(app.Logins) > 1:
 		return wish, cluster.Conflict("service", refusal).Because("a password rotation of %s is unfinished", app.Name).
-			WithHint("finish it first: paas databases rotate " + string(app.Name))
+			WithFix("finish it first", "paas databases rotate %s", app.Name)
 	}
 	// A protected project must refuse before the new database exists, because that gets the login of the old one.
 	return wish, cmp.Or(s.Authorize(command.BeginUpgrade{By: s.By(ctx), App: app.Name}), app.NoUpgrade(refusal))

@@ -78,10 +78,10 @@ func Find(ctx context.Context, q Request) (*Backup, error) {
 			WithHint("run this command with the URL and key of the former bucket")
 	}
 	if !q.To.IsZero() {
-		return nil, missing.Because("%s has no backup from before %s", q.App, format.Second(q.To)).WithHint("choose a later time, or omit --to")
+		return nil, missing.Because("%s has no backup from before %s", q.App, format.Second(q.To)).WithFlags("choose a later time, or none", "to=TIME")
 	}
 	return nil, missing.Because("no backup of %s has reached the bucket", q.App).
-		WithHint("if the cluster still runs, see whether one is on its way: paas volumes backups -a " + string(q.App))
+		WithFix("if the cluster still runs, see whether one is on its way", "paas volumes backups -a %s", q.App)
 }
 
 // readState returns the state of a backup, with the archives that its cluster began later, and its buckets.

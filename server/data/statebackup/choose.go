@@ -42,7 +42,7 @@ func Choose(all []Backup, id string) (Backup, error) {
 			return all[i], nil
 		}
 		return Backup{}, cluster.NotFound("backup", "the bucket has no backup %.40q", id).
-			WithHint("omit --backup to use the latest, or list them: paas backup list URL --key-id ID")
+			WithFix("omit --backup to use the latest, or list them", "paas backup list URL --key-id ID")
 	}
 	newest := all[len(all)-1]
 	rivals, seen := []string{newest.describe()}, map[int64]bool{newest.RestoredAt.UnixMilli(): true}

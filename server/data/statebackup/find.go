@@ -19,12 +19,12 @@ func (r Repository) Require(ctx context.Context) ([]Backup, error) {
 	case foreign:
 		return nil, cluster.Invalid("passphrase", "the passphrase does not decrypt any backup in the bucket").
 			Because("it is mistyped, or belongs to another cluster").
-			WithHint("use the key that this command printed on the cluster: paas backup storage key\n" +
-				"it starts with AGE-SECRET-KEY-")
+			WithFixes(cluster.NewFix("use the key that this command printed on the cluster", "paas backup storage key"),
+				cluster.Fix{Text: "it starts with AGE-SECRET-KEY-"})
 	}
 	return nil, cluster.NotFound("backup", "the bucket has no cluster backup").Because("it has no cluster-… directory at that URL").
-		WithHint("if the bucket was just set, wait for its first backup: paas backup storage show\n" +
-			"use the cluster's bucket URL, including its prefix, or restore a file: paas backup restore FILE --data DIR")
+		WithFixes(cluster.NewFix("if the bucket was just set, wait for its first backup", "paas backup storage show"),
+			cluster.NewFix("use the cluster's bucket URL, including its prefix, or restore a file", "paas backup restore FILE --data DIR"))
 }
 
 // Unreadable explains a failed read of the bucket to users. It returns nil for nil.

@@ -78,7 +78,7 @@ func (r *run) build(ctx context.Context) (*builder.Result, error) {
 		}
 		if losses == maxLosses {
 			return nil, cluster.Errorf(cluster.KindUnavailable, "build_nodes", "the build was interrupted %d times", losses).
-				Because("%s", r.lastFailure).WithHint("check the memory and disks of the build nodes: paas nodes")
+				Because("%s", r.lastFailure).WithFix("check the memory and disks of the build nodes", "paas nodes")
 		}
 		r.request.Warn(r.lastFailure + "; the build starts again")
 	}
@@ -156,7 +156,8 @@ func (r *run) candidates(st *cluster.State) ([]cluster.NodeID, error) {
 	if len(nodes(anyNode)) == 0 {
 		return nil, cluster.Errorf(cluster.KindUnplaceable, "build_nodes", "no %s can run the build", kind).
 			Because("each one has the label builds=off, is cordoned, or needs an upgrade").
-			WithHint("choose a node: paas nodes label NODE builds=on\nor reopen one: paas nodes uncordon NODE")
+			WithFixes(cluster.NewFix("choose a node", "paas nodes label NODE builds=on"),
+				cluster.NewFix("or reopen one", "paas nodes uncordon NODE"))
 	}
 	deadline := r.stuckSince.Add(nodeWait)
 	again := nodes(func(n *cluster.Node) bool {
@@ -165,7 +166,7 @@ func (r *run) candidates(st *cluster.State) ([]cluster.NodeID, error) {
 	if r.further || len(again) == 0 && time.Now().After(deadline) {
 		return nil, cluster.Errorf(cluster.KindUnavailable, "build_nodes", "no %s can run the build", kind).
 			Because("%s", cmp.Or(r.lastFailure, "the nodes that allow builds are down, or their disks are full")).
-			WithHint("check them, and deploy again: paas nodes")
+			WithFix("check them, and deploy again", "paas nodes")
 	}
 	return again, nil
 }

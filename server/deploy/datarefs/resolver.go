@@ -162,7 +162,7 @@ func CheckStarted(db *cluster.App) error {
 		return nil
 	}
 	return cluster.Conflict("link", "cannot link to %s yet", db.Name).Because("it has not started").
-		WithHint("check its progress: paas status -a " + string(db.Name))
+		WithFix("check its progress", "paas status -a %s", db.Name)
 }
 
 func splitSelector(selector string) (database string, part cluster.Part) {

@@ -110,13 +110,13 @@ func (p parser) reference(key, name string) (piece, error) {
 		return piece{text: cluster.Redacted("${" + name + "}")}, nil
 	case t == nil:
 		return piece{}, invalidTemplate(key).Because("%s has no link to a database %s", p.app.Name, cluster.Quote(label)).
-			WithHint("list its links: paas links -a " + string(p.app.Name))
+			WithFix("list its links", "paas links -a %s", p.app.Name)
 	case !known:
 		return piece{}, invalidTemplate(key).Because("a database has no part %s", cluster.Quote(string(part))).
 			WithHint("use one of: " + strings.ReplaceAll(strings.Trim(fmt.Sprint(cluster.Parts()), "[]"), " ", ", "))
 	case database != "" && !slices.Contains(t.link.Databases, database):
 		return piece{}, invalidTemplate(key).Because("the link to %s has no additional database %s", t.db.Name, cluster.Quote(database)).
-			WithHint(fmt.Sprintf("add it: paas link %s %s --databases NAME", p.app.Name, t.db.Name))
+			WithFix("add it", "paas link %s %s --databases NAME", p.app.Name, t.db.Name)
 	}
 	// A project links a service to all of its databases, so a link alone gives no right to the password.
 	if part.Includes(cluster.PartPassword) && !p.allowed[t] {

@@ -21,53 +21,55 @@ var (
 		`(util\w*\.is[A-Z]\w+|\.create(Cipher|Decipher))\)? is not a function`)
 )
 
-// Advice returns a hint for a cause in the log of a failed deployment that no api.Fix covers, or "".
-func Advice(st *cluster.State, x *cluster.Deployment, log []string) string {
+// Advice returns a hint for a cause in the log of a failed deployment that no api.Fix covers, or nil.
+func Advice(st *cluster.State, x *cluster.Deployment, log []string) cluster.Fixes {
 	r, err := st.Release(x.App, x.Release)
 	if err != nil || len(OfDeployment(st, x, log)) == 0 {
-		return ""
+		return nil
 	}
 	return advise(r, strings.Join(log, "\n"), fmt.Sprintf("paas rollback %s --again -a %s --env ", r.Version, r.App))
 }
 
-// OfRequest returns a hint for a release that is live, but has failed a request. Each line ends with a command.
-func OfRequest(st *cluster.State, app *cluster.App, r *cluster.Release, log []string) string {
+// OfRequest returns a hint for a release that is live, but has failed a request.
+func OfRequest(st *cluster.State, app *cluster.App, r *cluster.Release, log []string) cluster.Fixes {
 	text, set := strings.Join(log, "\n"), fmt.Sprintf("paas config set -a %s ", app.Name)
-	if advice := advise(r, text, set); advice != "" {
+	if advice := advise(r, text, set); advice != nil {
 		return advice
 	}
 	if fix, ok := addDatabase(st, app, r, text); ok {
-		fix.Title = strings.TrimSuffix(fix.Title, " and retry")
 		return Hint([]api.Fix{fix})
 	}
 	if missing := missingVariables(text, r.Config); len(missing) > 0 {
-		return "set what is missing: " + set + strings.Join(missing, "=VALUE ") + "=VALUE"
+		return cluster.Fixes{{Text: "set what is missing", Command: set + strings.Join(missing, "=VALUE ") + "=VALUE"}}
 	}
-	return "fix it and deploy again; see the full log with: paas logs -a " + string(app.Name)
+	return cluster.Fixes{cluster.NewFix("fix it and deploy again; see the full log", "paas logs -a %s", app.Name)}
 }
 
-// advise returns "" if text shows no known cause. set is the start of a command that sets a variable.
-func advise(r *cluster.Release, text, set string) string {
-	deploy := ", and deploy again: paas deploy -a " + string(r.App)
+// advise returns nil if text shows no known cause. set is the start of a command that sets a variable.
+func advise(r *cluster.Release, text, set string) cluster.Fixes {
+	deploy := func(change string) cluster.Fixes {
+		return cluster.Fixes{cluster.NewFix(change+", and deploy again", "paas deploy -a %s", r.App)}
+	}
 	if newNodeRE().MatchString(text) {
 		if r.Origin != nil && r.Origin.Method != "node" {
-			return "a package seems to need an older Node; update it, or use an older Node in the image" + deploy
+			return deploy("a package seems to need an older Node; update it, or use an older Node in the image")
 		}
-		return `a package seems to need an older Node; set engines.node in package.json to the version that you use, such as "20.x"` + deploy
+		return deploy(`a package seems to need an older Node; set engines.node in package.json to the version that you use, such as "20.x"`)
 	}
 	variable, group := refusedDatabase(text)
 	if _, linked := r.Config[variable]; !linked { // addDatabase offers one
-		return ""
+		return nil
 	}
 	const cause = "the app looks for its database on localhost; "
 	if _, chosen := r.Config[dbenv.Setting]; group != "" {
 		if own := dbenv.Own(group, r.Config); len(own) > 0 {
-			return fmt.Sprintf("%scheck its own %s: paas config -a %s", cause, strings.Join(own, ", "), r.App)
+			return cluster.Fixes{cluster.NewFix(cause+"check its own "+strings.Join(own, ", "), "paas config -a %s", r.App)}
 		} else if !chosen {
-			return fmt.Sprintf("%smake it read %s, or give it %s: %s%s=%s", cause, variable, group.Pattern(), set, dbenv.Setting, group)
+			change := fmt.Sprintf("make it read %s, or give it %s", variable, group.Pattern())
+			return cluster.Fixes{cluster.NewFix(cause+change, "%s%s=%s", set, dbenv.Setting, group)}
 		}
 	}
-	return cause + "make it read the address of a linked database from " + variable + deploy
+	return deploy(cause + "make it read the address of a linked database from " + variable)
 }
 
 // refusedDatabase returns the variable of a link to the kind of database that text misses on localhost, or "". The group

@@ -26,7 +26,7 @@ func TestAFailedRequestGetsItsLikelyFix(t *testing.T) {
 		for key := range strings.FieldsSeq(c.variables) {
 			s.Releases[0].Config[key] = cluster.Secret{Box: []byte{1}}
 		}
-		if got := OfRequest(s.State(), &s.Apps[0], &s.Releases[0], []string{c.log}); !strings.Contains(got, c.want) {
+		if got := OfRequest(s.State(), &s.Apps[0], &s.Releases[0], []string{c.log}); !strings.Contains(got.String(), c.want) {
 			t.Errorf("%+v: got %s", c, got)
 		}
 	}
@@ -35,7 +35,7 @@ func TestAFailedRequestGetsItsLikelyFix(t *testing.T) {
 func TestACrashOnANewNodeSuggestsAVersion(t *testing.T) {
 	x := &cluster.Deployment{App: "blog", Release: 1, State: cluster.DeploymentFailed, Failure: &cluster.Failure{Code: "rollout.crashed"}}
 	log := []string{"    at Object.<anonymous> (/app/node_modules/buffer-equal-constant-time/index.js:37:35)"}
-	if got := Advice(firstRelease("").State(), x, log); !strings.Contains(got, "engines.node") {
+	if got := Advice(firstRelease("").State(), x, log); !strings.Contains(got.String(), "engines.node") {
 		t.Errorf("got %q", got)
 	}
 }

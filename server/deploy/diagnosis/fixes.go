@@ -51,6 +51,7 @@ func OfDeployment(st *cluster.State, x *cluster.Deployment, log []string) (fixes
 		return fixes
 	}
 	if fix, ok := addDatabase(st, app, r, text); ok {
+		fix.Title += " and retry"
 		if app.Current != 0 { // otherwise the link retries
 			fix.Commands = append(fix.Commands, retry)
 		}
@@ -89,17 +90,18 @@ func startCommand(app cluster.AppName) api.Fix {
 		Commands: []string{fmt.Sprintf("paas apps update -a %s --command COMMAND", app)}}
 }
 
-// Hint formats fixes as lines that each end with a command.
-func Hint(fixes []api.Fix) string {
-	var lines []string
+// Hint returns the commands of fixes as the fixes of an error.
+func Hint(fixes []api.Fix) (all cluster.Fixes) {
 	for _, f := range fixes {
-		title := strings.ToLower(f.Title[:1]) + f.Title[1:]
+		text := strings.ToLower(f.Title[:1]) + f.Title[1:]
 		if f.Kind == api.FixSettings {
-			title += " for the next deployment"
+			text += " for the next deployment"
 		}
-		lines = append(lines, title+": "+strings.Join(f.Commands, "\nthen: "))
+		for _, command := range f.Commands {
+			all, text = append(all, cluster.Fix{Text: text, Command: command}), "then"
+		}
 	}
-	return strings.Join(lines, "\n")
+	return all
 }
 
 var (
@@ -142,7 +144,7 @@ func addDatabase(st *cluster.State, app *cluster.App, r *cluster.Release, text s
 		name := services.NameFor(app.Name, db.kind, func(name cluster.AppName) bool {
 			return st.LookupApp(name) != nil || len(slices.Collect(st.VolumesOf(name))) > 0
 		})
-		return api.Fix{Kind: api.FixDatabase, Title: "Add " + services.Title(db.kind) + " and retry", Engine: db.kind, Database: name,
+		return api.Fix{Kind: api.FixDatabase, Title: "Add " + services.Title(db.kind), Engine: db.kind, Database: name,
 			Commands: []string{fmt.Sprintf("paas databases create %s %s", db.kind, name), fmt.Sprintf("paas link %s %s", app.Name, name)}}, true
 	}
 	return api.Fix{}, false

@@ -125,7 +125,7 @@ func (s *service) DeploySource(
 	ctx context.Context, app cluster.AppName, in api.DeploySource, send func(api.Progress),
 ) (*api.DeployResult, error) {
 	if in.Archive == nil {
-		return nil, cluster.Invalid("archive", "the deployment has no source").WithHint("try: paas deploy DIR")
+		return nil, cluster.Invalid("archive", "the deployment has no source").WithFix("for example", "paas deploy DIR")
 	}
 	if in.Commit != "" && !deploy.HashRE().MatchString(in.Commit) {
 		return nil, cluster.Invalid("commit", "the commit is not a full hash")

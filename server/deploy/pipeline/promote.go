@@ -82,7 +82,7 @@ func (s *service) promoted(
 func (s *service) authorizePromotion(ctx context.Context, from, to cluster.AppName) error {
 	err := s.Authorize(command.CreateRelease{By: s.By(ctx), App: to, PromotedFrom: from})
 	if denied, ok := errors.AsType[*cluster.Error](err); ok && rest.ActorFrom(ctx).User == "" {
-		return denied.WithHint(fmt.Sprintf("ask an owner for a token for both apps: paas token create NAME --app %s --app %s", from, to))
+		return denied.WithFix("ask an owner for a token for both apps", "paas token create NAME --app %s --app %s", from, to)
 	}
 	return err
 }
@@ -101,15 +101,15 @@ func promotable(st *cluster.State, app *cluster.App, in api.Promote) (*cluster.R
 		return nil, err
 	case from.Name == app.Name:
 		return nil, cluster.Invalid("promote", refusal).Because("both apps are %s", app.Name).
-			WithHint("to return to an earlier release: paas rollback -a " + string(app.Name))
+			WithFix("to return to an earlier release", "paas rollback -a %s", app.Name)
 	case in.Release == 0 && from.Current == 0:
 		return nil, cluster.Conflict("no_release", refusal).Because("%s has not been deployed yet", from.Name).
-			WithHint("deploy it first: paas deploy -a " + string(from.Name))
+			WithFix("deploy it first", "paas deploy -a %s", from.Name)
 	}
 	rel, err := st.Release(from.Name, cmp.Or(in.Release, from.Current))
 	if err == nil && rel.State != cluster.ReleaseSucceeded {
 		return nil, cluster.Conflict("release_failed", refusal).Because("%s of %s is %s", rel.Version, from.Name, rel.State).
-			WithHint("choose a successful release: paas releases -a " + string(from.Name))
+			WithFix("choose a successful release", "paas releases -a %s", from.Name)
 	}
 	return rel, err
 }
@@ -121,7 +121,7 @@ func (s *service) restoreBuild(
 	p := &promotion{from: rel.App, title: fmt.Sprintf("%s of %s", rel.Version, rel.App)}
 	if cluster.KindOf(s.EnsureImage(ctx, rel.Image)) == cluster.KindNotFound {
 		return nil, cluster.Conflict("image_lost", "nothing was promoted").Because("no server has the image of %s", p.title).
-			WithHint("build it again: paas rebuild -a " + string(rel.App))
+			WithFix("build it again", "paas rebuild -a %s", rel.App)
 	}
 	origin := rel.Origin
 	if origin == nil {
@@ -148,7 +148,7 @@ func checkPromotedConfig(r *control.Report, app cluster.AppName, config map[stri
 	if len(missing) > 0 {
 		return cluster.Conflict("promote", "nothing was promoted").
 			Because("%s lacks variables that app.json requires: %s", app, strings.Join(missing, ", ")).
-			WithHint(fmt.Sprintf("set them: paas config set %s=VALUE -a %s", missing[0], app))
+			WithFix("set them", "paas config set %s=VALUE -a %s", missing[0], app)
 	}
 	wanted := embeddedValues(config, p.made.Args, p.made.Bundled)
 	var differ []string
@@ -172,6 +172,6 @@ func checkPromotedConfig(r *control.Report, app cluster.AppName, config map[stri
 		return nil
 	}
 	return cluster.Conflict("promote_config", "nothing was promoted").Because("%s, and the image may contain them", why).
-		WithHint(fmt.Sprintf("deploy the commit to %s, so that it is built with its own values\n"+
-			"or promote it as it is: paas promote %s %[1]s --anyway", app, p.from))
+		WithFixes(cluster.Fix{Text: fmt.Sprintf("deploy the commit to %s, so that it is built with its own values", app)},
+			cluster.NewFix("or promote it as it is", "paas promote %s %s --anyway", p.from, app))
 }

@@ -2,7 +2,6 @@ package pipeline
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"paas/api"
@@ -55,7 +54,8 @@ func (s *service) rebuildRequest(app *cluster.App, since time.Time) (Request, er
 	if from := rel.PromotedFrom; from != "" {
 		return Request{}, cluster.Conflict(api.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
 			Because("%s was promoted from %s", rel.Version, from).
-			WithHint(fmt.Sprintf("rebuild that app: paas rebuild -a %s\nthen promote it again: paas promote %[1]s %s", from, app.Name))
+			WithFixes(cluster.NewFix("rebuild that app", "paas rebuild -a %s", from),
+				cluster.NewFix("then promote it again", "paas promote %s %s", from, app.Name))
 	}
 	src := Source{Commit: rel.Commit, CommitInfo: rel.CommitInfo, NoTest: true, Renew: since}
 	switch pushed, prebuilt := keptSource(st, rel); {
@@ -67,7 +67,7 @@ func (s *service) rebuildRequest(app *cluster.App, since time.Time) (Request, er
 	default:
 		return Request{}, cluster.Conflict(api.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
 			Because("%s was deployed from a directory or a Git URL, and its source is not stored", rel.Version).
-			WithHint(fmt.Sprintf("upload the directory again: paas deploy --fresh DIR -a %s", app.Name))
+			WithFix("upload the directory again", "paas deploy --fresh DIR -a %s", app.Name)
 	}
 	return Request{Source: src, Overrides: releaseplan.Overrides{Description: "Rebuild of " + rel.Version.String(), IfNewer: true}}, nil
 }

@@ -50,7 +50,7 @@ func checkReviewService(st *cluster.State, app *cluster.App) error {
 			if _, set := app.Config[key]; !set {
 				return cluster.NotFound("config_key", "a command of %s needs the variable %s", parent.App, key).
 					Because("the review app neither inherits it nor has it in [review] env of paas.toml").
-					WithHint("set it there, or inherit it: paas reviews on --inherit " + key + " -a " + string(parent.App))
+					WithFix("set it there, or inherit it", "paas reviews on --inherit %s -a %s", key, parent.App)
 			}
 		}
 	}
@@ -75,7 +75,7 @@ func (p Pipeline) seed(ctx context.Context, s *deploy.Session, seed *cluster.Pro
 	}
 	process.MemoryBytes, process.Constraints = max(process.MemoryBytes, web.MemoryBytes), web.Constraints
 	failed := cluster.Errorf(cluster.KindRolloutFailed, "review.seed", "the seed command failed").
-		WithHint("see its output: paas logs -a " + string(name))
+		WithFix("see its output", "paas logs -a %s", name)
 	if err := p.RunChecked(ctx, s.Report, rel, "seed", process, failed); err != nil {
 		return err
 	}

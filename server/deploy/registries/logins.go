@@ -99,7 +99,7 @@ func (m *Manager) check(ctx context.Context, l builder.Login) error {
 	defer cancel()
 	l, err := m.ecr.Exchange(limited, l)
 	if e, ours := errors.AsType[*cluster.Error](err); ours { // clients would take KindUnavailable for this server's state
-		return cluster.Conflict("registry_login", "%s", e.Message).Because("%s", e.Reason).WithHint(e.Hint)
+		return cluster.Conflict("registry_login", "%s", e.Message).Because("%s", e.Reason).WithFixes(e.AllFixes()...)
 	}
 	err = m.config.Check(limited, l)
 	if err != nil && limited.Err() != nil && ctx.Err() == nil {

@@ -43,7 +43,7 @@ func (o Overrides) Complete(st *cluster.State, app *cluster.App) (Overrides, err
 	for _, key := range o.UnsetConfig {
 		if _, set := app.Config[key]; !set {
 			return o, cluster.NotFound("config_key", "app %s has no environment variable %.60q", app.Name, key).
-				WithHint("list them with: paas config -a " + string(app.Name))
+				WithFix("list them", "paas config -a %s", app.Name)
 		}
 	}
 	if current := currentRelease(st, app); app.IsReview() {
@@ -142,7 +142,7 @@ const maxTemplates = 5000
 // CheckChange is CheckConfig for a request that must change something.
 func CheckChange(in api.ChangeConfig) error {
 	if len(in.Set)+len(in.Unset) == 0 {
-		return cluster.Invalid("config", "no environment variables to change").WithHint("try: paas config set KEY=VALUE")
+		return cluster.Invalid("config", "no environment variables to change").WithFix("for example", "paas config set KEY=VALUE")
 	}
 	templateBytes := 0
 	for _, key := range in.Templates { // a key may be listed many times

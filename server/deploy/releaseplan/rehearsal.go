@@ -61,5 +61,5 @@ func CheckRehearsal(st *cluster.State, app *cluster.App) error {
 // NothingToCopy returns the refusal of a rehearsal in an app without a database.
 func NothingToCopy(app cluster.AppName) error {
 	return cluster.Conflict("rehearse", "the release cannot be rehearsed").Because("%s uses no managed database that has backups", app).
-		WithHint("deploy without a rehearsal, or link a database: paas link " + string(app) + " DATABASE")
+		WithFix("deploy without a rehearsal, or link a database", "paas link %s DATABASE", app)
 }

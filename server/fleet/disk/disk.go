@@ -154,7 +154,7 @@ func (m *Manager) request(ctx context.Context, method, node string) (*api.DiskUs
 	}
 	if err != nil {
 		return nil, cluster.Conflict("disk", "the request failed on node %s", n.Name).Because("%s", control.FailureText(err)).
-			WithHint("check the node and its Docker Engine: paas nodes info " + n.Name)
+			WithFix("check the node and its Docker Engine", "paas nodes info %s", n.Name)
 	}
 	if usage.Node = n.Name; usage.Space == nil {
 		usage.Space = m.config.Spaces(n.ID)

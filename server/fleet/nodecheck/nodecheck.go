@@ -44,8 +44,8 @@ func (s *Service) CheckNode(ctx context.Context, node string) (*api.NodeChecks, 
 		return &api.NodeChecks{Node: n.Name, Checks: checks}, nil
 	case cluster.KindOf(err) == cluster.KindNotFound:
 		return nil, cluster.Conflict("upgrade", "cannot test node %s", n.Name).
-			Because("its version %s has no such tests", n.Version).WithHint("upgrade it: paas cluster upgrade")
+			Because("its version %s has no such tests", n.Version).WithFix("upgrade it", "paas cluster upgrade")
 	}
 	return nil, cluster.Conflict("node", "cannot test node %s", n.Name).Because("%s", control.FailureText(err)).
-		WithHint("see: paas nodes info " + n.Name)
+		WithDetails("", "paas nodes info %s", n.Name)
 }

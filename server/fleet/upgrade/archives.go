@@ -49,7 +49,7 @@ func (m *Manager) UploadArchive(ctx context.Context, sha256 string, r io.Reader)
 	})
 	if err != nil {
 		return cluster.Errorf(cluster.KindUnavailable, "cluster_upgrade", "the archive was not copied to all servers").
-			Because("%s", control.PlainLine(err.Error())).WithHint("check the servers: paas cluster status").Wrap(err)
+			Because("%s", control.PlainLine(err.Error())).WithFix("check the servers", "paas cluster status").Wrap(err)
 	}
 	return nil
 }
@@ -63,7 +63,7 @@ func (m *Manager) saveArchive(sha256 string, r io.Reader) error {
 	})
 	if _, told := errors.AsType[*cluster.Error](err); err != nil && !told {
 		return cluster.Errorf(cluster.KindUnavailable, "cluster_upgrade", "the archive was not saved").
-			Because("%v", err).WithHint("check the server's disk: paas doctor").Wrap(err)
+			Because("%v", err).WithFix("check the server's disk", "paas doctor").Wrap(err)
 	}
 	return err
 }

@@ -84,7 +84,7 @@ func (m *Manager) PlanClusterUpgrade(ctx context.Context, in api.SignedRelease) 
 		if n.Server && n.State != cluster.NodeUp && len(plan.Nodes) > 0 {
 			return nil, cluster.Conflict("cluster_upgrade", "the cluster cannot be upgraded now").
 				Because("server %s is down, so restarting another one could cost the quorum", n.Name).
-				WithHint("start it, or remove it: paas nodes remove " + string(n.ID))
+				WithFix("start it, or remove it", "paas nodes remove %s", n.ID)
 		}
 	}
 	return plan, nil
@@ -102,7 +102,7 @@ func (m *Manager) StartClusterUpgrade(ctx context.Context, in api.SignedRelease)
 		f, err := m.OpenArchive(a.SHA256)
 		if err != nil {
 			return nil, cluster.Conflict("cluster_upgrade", "the upgrade was not started").
-				Because("%s has not been uploaded", a.Name).WithHint("try again: paas cluster upgrade")
+				Because("%s has not been uploaded", a.Name).WithFix("try again", "paas cluster upgrade")
 		}
 		_ = f.Close() // nothing was read
 	}
@@ -131,7 +131,7 @@ func (m *Manager) status(st *cluster.State) (*api.UpgradeStatus, error) {
 	u := st.RollingUpgrade()
 	if u == nil {
 		return nil, cluster.NotFound("cluster_upgrade", "this cluster has had no rolling upgrade").
-			WithHint("start one: paas cluster upgrade")
+			WithFix("start one", "paas cluster upgrade")
 	}
 	status := &api.UpgradeStatus{RollingUpgrade: *u, Nodes: []api.NodeUpgrade{}}
 	for n := range st.Nodes() {

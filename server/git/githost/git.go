@@ -97,9 +97,9 @@ func (g *Host) open(ctx context.Context, name cluster.AppName) (string, *cluster
 		var e *cluster.Error
 		errors.As(err, &e)
 		if now := g.Store.State().CurrentName(name); now != name {
-			return "", nil, e.WithHint("update the git remote: paas git remote -a " + string(now))
+			return "", nil, e.WithFix("update the git remote", "paas git remote -a %s", now)
 		}
-		return "", nil, e.WithHint("create it with: paas apps create " + string(name))
+		return "", nil, e.WithFix("create it", "paas apps create %s", name)
 	}
 	if err != nil {
 		return "", nil, err
@@ -130,7 +130,7 @@ func (g *Host) current(ctx context.Context, app *cluster.App, repo string) error
 func (g *Host) behind(app *cluster.App, err error) error {
 	g.Log.Warn("a repository cannot be served yet", "app", string(app.Name), "err", err)
 	return cluster.Errorf(cluster.KindUnavailable, "git_behind", "the git history of %s is incomplete on this server", app.Name).
-		Because("the servers that have the rest are not responding").WithHint("check which servers are up, then try again: paas nodes").Wrap(err)
+		Because("the servers that have the rest are not responding").WithFix("check which servers are up, then try again", "paas nodes").Wrap(err)
 }
 
 // Sweep removes the repositories of apps that are gone.

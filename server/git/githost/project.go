@@ -33,7 +33,7 @@ func (g *Host) admit(r *http.Request, name cluster.AppName) error {
 	_, p, err := g.FindProject(r.Context(), project, role)
 	switch {
 	case cluster.KindOf(err) == cluster.KindNotFound:
-		return cluster.NotFound("project", "project %s does not exist", project).WithHint("create it with: paas projects create " + string(project))
+		return cluster.NotFound("project", "project %s does not exist", project).WithFix("create it", "paas projects create %s", project)
 	case err == nil && role == cluster.RoleDeveloper:
 		err = checkPushable(p)
 	}
@@ -50,7 +50,7 @@ func checkPushable(p cluster.Project) error {
 	}
 	return cluster.Conflict("git_source", "project %s does not accept pushes", p.Name).
 		Because("it follows %s, whose next commit would undo this one", withoutUser(p.Source.URL)).
-		WithHint("push to that repository, or stop following it: paas source remove -p " + string(p.Name))
+		WithFix("push to that repository, or stop following it", "paas source remove -p %s", p.Name)
 }
 
 // findOwner returns the current cluster.State.RepositoryOwner.

@@ -277,9 +277,9 @@ func (g *Host) unmoved(p *push, u *refUpdate) error {
 
 func resultHint(u cluster.Unit) string {
 	if u.Project != "" {
-		return "check the services with: paas status " + u.Flag()
+		return "check the services: paas status " + u.Flag()
 	}
-	return "check the current release with: paas releases " + u.Flag()
+	return "check the current release: paas releases " + u.Flag()
 }
 
 // rehearse refuses what git would refuse after the deploy.

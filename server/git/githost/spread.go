@@ -52,7 +52,7 @@ func (c *copier) spread(ctx context.Context, app *cluster.App, tips []string) er
 	c.Log.Warn("a push did not reach a majority of the servers", "app", string(app.Name), "err", strings.Join(errs, "; "))
 	return cluster.Errorf(cluster.KindUnavailable, "git_copies", "the push was not stored").
 		Because("%d of %d servers must store it, but only %d can", cluster.Majority(group.Count()), group.Count(), held+group.Self).
-		WithHint("check which servers are up, then push again: paas nodes")
+		WithFix("check which servers are up, then push again", "paas nodes")
 }
 
 // tell asks a server to hold what this one has.

@@ -111,9 +111,9 @@ func (u refUpdate) validate(app *cluster.App) *cluster.Error {
 		refusal := cluster.Conflict("deploy_branch", "branch %s cannot be deleted", control.PlainLine(branch)).
 			Because("%s is deployed from it", unit)
 		if unit.Project != "" {
-			return refusal.WithHint("to remove the project: paas projects destroy " + unit.Name())
+			return refusal.WithFix("to remove the project", "paas projects destroy %s", unit.Name())
 		}
-		return refusal.WithHint("to stop the app: paas scale web=0 -a " + string(app.Name))
+		return refusal.WithFix("to stop the app", "paas scale web=0 -a %s", app.Name)
 	}
 	return nil
 }
@@ -194,7 +194,7 @@ func parsePushOptions(app cluster.AppName, options []string) (deployOptions, *cl
 			e := cluster.Invalid("push_option", "unknown push option %.60q", control.PlainLine(key)).
 				Because("the options are message=TEXT, canary=PERCENT and no-test, as in: git push -o canary=10%% paas %s", "main")
 			if cluster.ValidateConfigKey(key) == nil && key == strings.ToUpper(key) {
-				return w, e.WithHint("to set an environment variable: paas config set " + key + "=VALUE -a " + string(app))
+				return w, e.WithFix("to set an environment variable", "paas config set %s=VALUE -a %s", key, app)
 			}
 			return w, e.WithHint("push without it")
 		}

@@ -90,7 +90,7 @@ func decode(server string, resp *http.Response, result any) error {
 	_ = json.NewDecoder(resp.Body).Decode(&problem) // the message is optional
 	e := unavailable(server, fmt.Sprintf("status %d %s", resp.StatusCode, problem.Message))
 	if resp.StatusCode == http.StatusUnauthorized {
-		return e.WithHint("check the server's clock, and that the App and its key still exist at GitHub: paas source github")
+		return e.WithFix("check the server's clock, and that the App and its key still exist at GitHub", "paas source github")
 	}
 	return e.WithHint("check the App's installation at GitHub, then try again")
 }

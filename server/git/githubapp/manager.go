@@ -37,7 +37,7 @@ func appIn(st *cluster.State) (*cluster.GitHubApp, error) {
 		return a, nil
 	}
 	return nil, cluster.NotFound("github_app", "the cluster has no GitHub App").
-		WithHint("an owner can create one: paas source github create")
+		WithFix("an owner can create one", "paas source github create")
 }
 
 // HookSecret returns the secret with which GitHub signs the App's deliveries to /v1/hooks/github. It returns

@@ -122,7 +122,7 @@ func (m *Manager) openState(ctx context.Context, state string) (r registration, 
 	if err != nil || json.Unmarshal(plain, &r) != nil || r.Session != rest.ActorFrom(ctx).Token || time.Now().After(r.Until) {
 		return r, cluster.Invalid("github_state", "the GitHub App was not saved").
 			Because("the registration is older than 1 hour, or was not started in this session").
-			WithHint("delete the App at GitHub if it was created, and start again: paas source github create")
+			WithFix("delete the App at GitHub if it was created, and start again", "paas source github create")
 	}
 	return r, nil
 }
@@ -134,7 +134,7 @@ func (m *Manager) CreateGitHubApp(ctx context.Context, in api.CreateGitHubApp) (
 	}
 	if !codeRE().MatchString(in.Code.Reveal()) {
 		return nil, cluster.Invalid("github_code", "the GitHub App was not saved").Because("GitHub's code is missing or invalid").
-			WithHint("start again: paas source github create")
+			WithFix("start again", "paas source github create")
 	}
 	st, err := m.Store.Read(ctx)
 	if err != nil {
@@ -172,7 +172,7 @@ func (m *Manager) convert(ctx context.Context, r registration, code cluster.Reda
 		path: "/app-manifests/" + code.Reveal() + "/conversions"}, &made)
 	if resp.status == http.StatusNotFound {
 		return app, cluster.Invalid("github_code", "the GitHub App was not saved").
-			Because("GitHub's code has expired or was already used").WithHint("start again: paas source github create")
+			Because("GitHub's code has expired or was already used").WithFix("start again", "paas source github create")
 	}
 	if err != nil {
 		return app, err

@@ -82,7 +82,7 @@ func refusal(status int, body []byte) error {
 	switch {
 	case status == http.StatusUnauthorized:
 		return cluster.Errorf(cluster.KindUnauthenticated, "ssh_key", "the SSH key was removed or has expired").
-			WithHint("add it again: paas keys add")
+			WithFix("add it again", "paas keys add")
 	case json.Unmarshal(body, &p) == nil && p.Message != "":
 		if p.Code == "scope" || p.Code == "app" { // the API's advice is about tokens
 			p.Message, p.Hint = strings.Replace(p.Message, "token", "key", 1), "see what your keys allow: paas keys list"

@@ -48,14 +48,14 @@ func parseCommand(line string) (gitCommand, error) {
 		upload: strings.HasSuffix(m[3], "upload")}
 	if cluster.ValidateRepositoryName(c.app) != nil {
 		return gitCommand{}, cluster.Invalid("app_name", "the repository path is not valid").
-			Because("it must be /git/APP.git or /git/projects/PROJECT.git").WithHint("set the remote with: paas git remote --ssh -a APP")
+			Because("it must be /git/APP.git or /git/projects/PROJECT.git").WithFix("set the remote", "paas git remote --ssh -a APP")
 	}
 	return c, nil
 }
 
 func errNoShell() error {
 	return cluster.Errorf(cluster.KindForbidden, "ssh_command", "your key was accepted, but this server runs only git over SSH").
-		Because("it has no shell").WithHint("for a shell in an app, see: paas help exec")
+		Because("it has no shell").WithFix("for a shell in an app", "paas help exec")
 }
 
 // session is one channel of a connection, which runs at most one command.
@@ -165,7 +165,7 @@ func (x *session) report(err error) {
 	if !ok {
 		x.Log.Debug("SSH command failed", "err", err)
 		e = cluster.Errorf(cluster.KindUnavailable, "git", "the transfer was interrupted").
-			WithHint("check the result of a push with: paas releases")
+			WithFix("check the result of a push", "paas releases")
 	}
 	api.RenderPlain(x.channel.Stderr(), api.Progress{Kind: api.ProgressFailed, Error: e})
 }

@@ -130,14 +130,14 @@ func (m *Manager) checkBranch(ctx context.Context, p *parent, branch string) err
 
 func (m *Manager) approve(ctx context.Context, u cluster.Unit, in api.ReviewApproval) (*api.ReviewInfo, error) {
 	if len(in.Commit) < 7 || cluster.ValidateCommit(in.Commit) != nil {
-		return nil, cluster.Invalid("commit", "the commit is not a hash").WithHint("list the commits: paas reviews " + u.Flag())
+		return nil, cluster.Invalid("commit", "the commit is not a hash").WithFix("list the commits", "paas reviews %s", u.Flag())
 	}
 	// Older servers cannot tell an unverified author from a fork, whose approval replaces the review app and its data.
 	st := m.Store.State()
 	if app := st.ReviewApp(u.App, in.ID); app != nil && app.Child.Trusted && st.Settings().FeatureLevel < cluster.LevelReviewAuthors {
 		return nil, cluster.Conflict("upgrade", "the commit was not approved").
 			Because("until all servers are upgraded, that would replace %s and its databases", app.Name).
-			WithHint("finish the upgrade, or destroy the review app first; see: paas reviews " + u.Flag())
+			WithDetails("finish the upgrade, or destroy the review app first", "paas reviews %s", u.Flag())
 	}
 	return m.change(ctx, command.ChangeReview{App: u.App, Project: u.Project, ID: in.ID, Action: command.ReviewApprove, Commit: in.Commit})
 }

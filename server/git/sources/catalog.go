@@ -53,7 +53,7 @@ func (m *Manager) CatalogHead(ctx context.Context, c *cluster.Catalog) (string, 
 		return commit, nil
 	}
 	return "", missingRef(refs, "branch", strings.TrimPrefix(ref, "refs/heads/")).
-		WithHint("choose a branch: paas templates add NAME URL --branch BRANCH")
+		WithFix("choose a branch", "paas templates add NAME URL --branch BRANCH")
 }
 
 // ReadCatalog fetches the commit of a catalog, and returns the files that choose selects. choose gets the size of each

@@ -181,7 +181,7 @@ func apiError(err error) error {
 	}
 	if forge.HasStatus(err, http.StatusUnauthorized) {
 		return cluster.Conflict(codeAccess, "the forge rejected the token").Because("it has expired or was revoked").
-			WithHint("create a new token, and pipe it to: paas source set URL --token -").Wrap(err)
+			WithFix("create a new token, and set it", "paas source set URL --token -").Wrap(err)
 	}
 	if errors.Is(err, forge.ErrChecksDenied) {
 		return cluster.Conflict(codeUnreachable, "the results of the CI checks are not readable").Because("%s", outgoing.Excerpt(err.Error())).

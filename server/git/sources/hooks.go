@@ -94,7 +94,7 @@ func (m *Manager) hookTargets(id string) (ids []string, secret cluster.Redacted,
 		return ids, secret, err
 	}
 	if owners[id] == nil {
-		return nil, "", cluster.NotFound("hook", "webhook not found").WithHint("see an app's webhook URL: paas source")
+		return nil, "", cluster.NotFound("hook", "webhook not found").WithFix("see an app's webhook URL", "paas source")
 	}
 	secret, err = m.hookSecret(owners[id].Source)
 	return []string{id}, secret, err

@@ -60,7 +60,7 @@ func (m *Manager) SetProjectSource(ctx context.Context, name cluster.ProjectName
 	}
 	if in.Folder != nil || in.Build != nil {
 		return nil, cluster.Invalid("git_source", "the source was not set").Because("a project's builds are described by its Compose file").
-			WithHint("for a file in another directory: paas source set URL -p " + string(name) + " --file DIR/compose.yaml")
+			WithFix("for a file in another directory", "paas source set URL -p %s --file DIR/compose.yaml", name)
 	}
 	p, missing := st.FindProject(name)
 	var first []command.Command

@@ -161,7 +161,7 @@ func (p *httpProxy) checkResponse(resp *http.Response) error {
 		return p.unreachable(errors.New("it responded with " + outgoing.Excerpt(resp.Status)))
 	case (refused || status == http.StatusNotFound) && p.token == nil:
 		return denied.Because("the repository is private or does not exist (HTTP %d)", status).
-			WithHint("check the URL; for a private repository, pipe an access token to --token -")
+			WithFlags("check the URL; a private repository needs an access token", "token=-")
 	case refused:
 		return denied.Because("the server rejected the token (HTTP %d)", status).
 			WithHint("check that the token has not expired and may read the repository")

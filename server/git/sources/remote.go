@@ -111,7 +111,7 @@ func findBranch(refs map[string]string, branch string) (name, commit string, err
 			return name, commit, nil
 		}
 	}
-	return "", "", missingRef(refs, "branch", cmp.Or(branch, "main")).WithHint("choose a branch: paas source set URL --branch BRANCH")
+	return "", "", missingRef(refs, "branch", cmp.Or(branch, "main")).WithFix("choose a branch", "paas source set URL --branch BRANCH")
 }
 
 // missingRef returns an error that lists some branches, those with a similar name first.

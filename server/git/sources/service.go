@@ -204,7 +204,7 @@ func (m *Manager) Checkout(pushed pipeline.CheckoutFunc) pipeline.CheckoutFunc {
 		if e, ok := errors.AsType[*cluster.Error](err); ok && e.Code == codeRef {
 			return cluster.Conflict(api.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
 				Because("%s no longer has commit %.7s", app.Source.URL, commit).
-				WithHint("deploy the branch again: paas deploy --git " + app.Source.URL + " -a " + string(app.Name))
+				WithFix("deploy the branch again", "paas deploy --git %s -a %s", app.Source.URL, app.Name)
 		}
 		return err
 	}

@@ -27,7 +27,7 @@ func (m *Manager) SetSource(ctx context.Context, name cluster.AppName, in api.So
 	}
 	if in.Files != nil {
 		return nil, cluster.Invalid("git_source", "the source was not set").Because("only a project has Compose files").
-			WithHint("select one: paas source set URL -p PROJECT --file FILE")
+			WithFix("select one", "paas source set URL -p PROJECT --file FILE")
 	}
 	err = cmp.Or(command.CheckLevel(st, command.SetSource{}), command.CheckSourceApp(app))
 	var first []command.Command
@@ -137,7 +137,7 @@ func (m *Manager) draft(ctx context.Context, o *owner, in api.RepositoryAccess) 
 		s.CA, s.Token, s.GitHubApp = in.CA, cluster.Secret{}, false
 	}
 	if token == "" && in.Username != "" {
-		return nil, cluster.Invalid("git_source", "a user name needs a token").WithHint("pipe the token to --token -")
+		return nil, cluster.Invalid("git_source", "a user name needs a token").WithFlags("pass the token separately", "token=-")
 	}
 	if token != "" {
 		s.Username, s.GitHubApp = in.Username, false

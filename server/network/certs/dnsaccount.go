@@ -86,10 +86,10 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 	switch {
 	case host == "":
 		return nil, no.Because("public CAs do not issue certificates for %s", st.Settings().Domain).
-			WithHint("choose a public domain: paas settings set domain=apps.example.com")
+			WithFix("choose a public domain", "paas settings set domain=apps.example.com")
 	case s.ACME().Directory == "":
 		return nil, no.Because("the servers are not configured to order public certificates").
-			WithHint("turn that on: paas settings set acme-email=ops@example.com")
+			WithFix("turn that on", "paas settings set acme-email=ops@example.com")
 	}
 	if a.Secret, err = s.Sealer.Seal([]byte(in.Secret.Reveal()), dnsSecretPurpose); err != nil {
 		return nil, err
@@ -155,7 +155,7 @@ func (s *certificateService) RemoveDNSAccount(ctx context.Context) error {
 	}
 	if st.DNSAccount() == nil {
 		return cluster.NotFound("dns_account", "the cluster has no DNS account").
-			WithHint("set one: paas certs dns set cloudflare --secret -")
+			WithFix("set one", "paas certs dns set cloudflare --secret -")
 	}
 	_, err = s.Store.Propose(ctx, command.RemoveDNSAccount{By: s.By(ctx)})
 	return err

@@ -112,11 +112,12 @@ func reserved(st *cluster.State, name cluster.AppName, host cluster.Hostname, la
 		Because("names directly under %s are reserved for the apps of the same name", st.Settings().Domain)
 	switch {
 	case host == st.Settings().Host(name):
-		return e.Because("it is already the app's default domain").WithHint("see: paas domains -a " + string(name))
+		return e.Because("it is already the app's default domain").WithDetails("", "paas domains -a %s", name)
 	case host != st.Settings().Domain && cluster.AppName(label).Validate() == nil && st.LookupApp(cluster.AppName(label)) == nil:
-		return e.WithHint("create an app with that name: paas apps create " + label + "\nor use a subdomain: paas domains add www." + string(host) + " -a " + string(name))
+		return e.WithFixes(cluster.NewFix("create an app with that name", "paas apps create %s", label),
+			cluster.NewFix("or use a subdomain", "paas domains add www.%s -a %s", host, name))
 	}
-	return e.WithHint("use a subdomain: paas domains add www." + string(name) + "." + string(st.Settings().Domain) + " -a " + string(name))
+	return e.WithFix("use a subdomain", "paas domains add www.%s.%s -a %s", name, st.Settings().Domain, name)
 }
 
 // RemoveDomain implements api.DomainService.
@@ -129,11 +130,11 @@ func (s *domainService) RemoveDomain(ctx context.Context, name cluster.AppName, 
 	_, err = st.Domain(host) // a custom domain may predate the base domain
 	if err != nil && slices.Contains(st.Settings().Hosts(name)[1:], host) {
 		return cluster.Conflict("domain_default", "domain %s cannot be removed", host).Because("it is under an old base domain").
-			WithHint("an owner can remove those for all apps: paas settings unset old-domains")
+			WithFix("an owner can remove those for all apps", "paas settings unset old-domains")
 	}
 	if err != nil && host == st.Settings().Host(name) {
 		return cluster.Conflict("domain_default", "domain %s cannot be removed", host).Because("it is the app's default domain").
-			WithHint("add a custom domain with: paas domains add DOMAIN -a " + string(name))
+			WithFix("add a custom domain", "paas domains add DOMAIN -a %s", name)
 	}
 	if d, err := st.Domain(host); err != nil || d.App != name {
 		return noDomain(st, name, host)
@@ -152,7 +153,7 @@ func noDomain(st *cluster.State, name cluster.AppName, host cluster.Hostname) er
 		}
 	}
 	if near := cluster.Nearest(string(host), names); len(near) > 0 {
-		return e.WithHint("did you mean: paas domains remove " + near[0] + " -a " + string(name))
+		return e.WithFix("did you mean", "paas domains remove %s -a %s", near[0], name)
 	}
-	return e.WithHint("list them with: paas domains -a " + string(name))
+	return e.WithFix("list them", "paas domains -a %s", name)
 }

@@ -151,7 +151,7 @@ func (m *Manager) close(ctx context.Context, name cluster.AppName, p cluster.Pub
 	}
 	if !slices.ContainsFunc(app.Ports, p.SameName) {
 		return cluster.NotFound("port", "%s has no public %s", name, p.Title()).
-			WithHint("list them with: paas ports -a " + string(name))
+			WithFix("list them", "paas ports -a %s", name)
 	}
 	if _, err := m.Store.Propose(ctx, command.SetPorts{By: m.By(ctx), App: name, Only: p.Public, OnlyUDP: p.UDP}); err != nil {
 		return err

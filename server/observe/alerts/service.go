@@ -106,7 +106,8 @@ func (a *Alerter) RemoveAlertRule(ctx context.Context, name cluster.AlertName) e
 
 func (a *Alerter) SilenceAlerts(ctx context.Context, name cluster.AlertName, in api.SilenceAlerts) (*cluster.Silence, error) {
 	if in.For < 0 {
-		return nil, cluster.Invalid("for", "a silence cannot last %v", in.For).WithHint("for example: --for 2h; --for 0 removes the silence")
+		return nil, cluster.Invalid("for", "a silence cannot last %v", in.For).
+			WithFixes(cluster.FlagFix("for example", "for=2h"), cluster.FlagFix("to remove the silence", "for=0"))
 	}
 	by := a.By(ctx)
 	x := cluster.Silence{Rule: name, Labels: in.Labels, Until: by.At.Add(in.For), By: by.Actor, Reason: in.Reason}
@@ -208,7 +209,7 @@ func (s alertTargets) TestAlertTargets(ctx context.Context, name cluster.TargetN
 	}
 	if len(targets) == 0 {
 		return nil, cluster.NotFound("alert_target", "no test was sent").Because("no notification channel is configured").
-			WithHint("add one: paas alerts targets add NAME --webhook URL")
+			WithFix("add one", "paas alerts targets add NAME --webhook URL")
 	}
 	out := make([]api.TargetAnswer, len(targets))
 	var sending sync.WaitGroup

@@ -59,7 +59,7 @@ func (a *Access) Check(kind cluster.TargetKind) (shown string, err error) {
 	}
 	if a.To+a.From+a.SMTP+a.User+a.Password != "" {
 		return "", cluster.Invalid("target", "a %s channel does not use email settings", kind).
-			WithHint("for email: paas alerts targets add NAME --email ADDRESS --smtp HOST:PORT")
+			WithFix("for email", "paas alerts targets add NAME --email ADDRESS --smtp HOST:PORT")
 	}
 	u, err := url.Parse(a.URL)
 	bad := cluster.Invalid("url", "the URL is not valid").WithHint("for example: https://alerts.example.com/hook")
@@ -82,21 +82,22 @@ func (a *Access) Check(kind cluster.TargetKind) (shown string, err error) {
 func (a *Access) checkMail() (shown string, err error) {
 	if a.URL != "" {
 		return "", cluster.Invalid("url", "an email channel cannot have a URL").
-			WithHint("set the SMTP server instead: --smtp HOST:PORT")
+			WithFlags("set the SMTP server instead", "smtp=HOST:PORT")
 	}
 	for _, address := range []string{a.To, a.From} {
 		parsed, err := mail.ParseAddress(address)
 		if err != nil || parsed.Address != address || len(address) > 200 || cluster.ValidateLine("address", address) != nil {
 			return "", cluster.Invalid("email", "%.60q is not a valid email address", address).
-				WithHint("for example: --email ops@example.com")
+				WithFlags("for example", "email=ops@example.com")
 		}
 	}
 	if _, ok := parseMailServer(a.SMTP); !ok {
 		return "", cluster.Invalid("smtp", "%.60q is not a valid SMTP server address", a.SMTP).
-			WithHint("for example: --smtp mail.example.com:587, or smtps://mail.example.com:2465 for implicit TLS")
+			WithFixes(cluster.FlagFix("for example", "smtp=mail.example.com:587"),
+				cluster.FlagFix("or for implicit TLS", "smtp=smtps://mail.example.com:2465"))
 	}
 	if a.User == "" && a.Password != "" {
-		return "", cluster.Invalid("user", "a password requires a user name").WithHint("set one with: --user NAME")
+		return "", cluster.Invalid("user", "a password requires a user name").WithFlags("set one", "user=NAME")
 	}
 	if a.User != "" && cluster.ValidateLine("user", a.User) != nil ||
 		len(a.Password) > 1000 || strings.ContainsAny(a.Password, "\x00\r\n") {

@@ -18,13 +18,13 @@ const (
 // chatLines returns the escaped lines of a chat message. Alerts that do not fit are only counted.
 func (n *Notification) chatLines(escape func(string) string) []string {
 	all := n.alertLines()
-	left := maxChatBytes - len(n.footer()) - len("and 100000 more; list them with: paas alerts\n")
+	left := maxChatBytes - len(n.footer()) - len("and 100000 more; list them: paas alerts\n")
 	var lines []string
 	for i, line := range all {
 		line = format.Truncate(line, maxChatLine)
 		line = escape(line)
 		if left -= len(line) + 1; left < 0 {
-			lines = append(lines, fmt.Sprintf("and %d more; list them with: paas alerts", len(all)-i))
+			lines = append(lines, fmt.Sprintf("and %d more; list them: paas alerts", len(all)-i))
 			break
 		}
 		lines = append(lines, line)

@@ -231,5 +231,5 @@ func (m *Manager) contentOf(ctx context.Context, c *cluster.Catalog, deadline ti
 		reason = cause.Message + ": " + cause.Reason
 	}
 	return nil, unavailable.Because("%s", reason).
-		WithHint("the leader keeps trying; if the commit is gone, fetch the newest: paas templates update " + string(c.Name))
+		WithFix("the leader keeps trying; if the commit is gone, fetch the newest", "paas templates update %s", c.Name)
 }

@@ -73,7 +73,7 @@ func (m *Manager) draft(ctx context.Context, in api.AddCatalog) (*cluster.Catalo
 	text := cmp.Or(in.URL, api.KnownCatalogs()[in.Name])
 	if text == "" {
 		return nil, cluster.Invalid("catalog", "catalog %s needs a URL", in.Name).Because("only coolify and dokploy are known by name").
-			WithHint("give its clone URL: paas templates add " + string(in.Name) + " URL")
+			WithFix("give its clone URL", "paas templates add %s URL", in.Name)
 	}
 	u, err := cluster.ParseSourceURL(text)
 	if err != nil {
@@ -143,7 +143,7 @@ func (m *Manager) lists(ctx context.Context, only cluster.CatalogName) (all [][]
 		all = append(all, m.builtIn())
 	} else if _, err := st.Catalog(only); err != nil {
 		if api.KnownCatalogs()[only] != "" {
-			err = cluster.NotFound("catalog", "no catalog %q", only).WithHint("an operator can add it: paas templates add " + string(only))
+			err = cluster.NotFound("catalog", "no catalog %q", only).WithFix("an operator can add it", "paas templates add %s", only)
 		}
 		return nil, nil, err
 	}
@@ -199,10 +199,10 @@ func (m *Manager) Template(ctx context.Context, name string) (*api.Template, err
 	case 0:
 		slices.Sort(others)
 		return nil, cluster.NotFound("template", "no template %.100q", name).
-			WithHint("search for it: paas templates --search WORDS").WithNearest(base, slices.Compact(others))
+			WithFix("search for it", "paas templates --search WORDS").WithNearest(base, slices.Compact(others))
 	case 1:
 		return new(*found), nil
 	}
 	return nil, cluster.Invalid("template", "template %s is in several catalogs", base).
-		Because("it can be %s", strings.Join(matches, " or ")).WithHint("name the catalog: paas templates " + matches[0])
+		Because("it can be %s", strings.Join(matches, " or ")).WithFix("name the catalog", "paas templates %s", matches[0])
 }

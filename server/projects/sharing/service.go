@@ -93,7 +93,7 @@ func (m *Manager) ChangeProjectConfig(ctx context.Context, name cluster.ProjectN
 	_, err = m.Store.Propose(ctx, command.ChangeProjectConfig{By: m.By(ctx), Project: name, Set: set, Unset: in.Unset})
 	if missing := effect.Missing(err); missing != nil {
 		return cluster.Conflict("data_move", "nothing was changed").Because("%s, which would undo a rollback", missing).
-			WithHint(fmt.Sprintf("first give the project the value that its apps should have: paas config set %s=VALUE -p %s", missing[0].Subject, name))
+			WithFix("first give the project the value that its apps should have", "paas config set %s=VALUE -p %s", missing[0].Subject, name)
 	}
 	return err
 }
@@ -111,7 +111,7 @@ func (m *Manager) WatchProjectConfig(ctx context.Context, name cluster.ProjectNa
 		if err := m.watchApp(ctx, r, p, app.Name); err != nil {
 			e := m.deployer.Classify(ctx, app.Name, err)
 			if e.Kind == cluster.KindRolloutFailed {
-				e = e.WithHint("the later apps keep their old variables; fix the value, or set it again to retry; see: paas projects info " + string(name))
+				e = e.WithDetails("the later apps keep their old variables; fix the value, or set it again to retry", "paas projects info %s", name)
 			}
 			r.Failed(e, deploy.LogOf(err))
 			return nil, e

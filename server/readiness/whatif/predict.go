@@ -105,14 +105,14 @@ func (x newNodes) template(in Input) (cluster.Node, error) {
 func scaled(in Input, p process, n int) (*cluster.State, error) {
 	found := in.State.LookupApp(p.app)
 	if found == nil {
-		return nil, cluster.NotFound("app", "no app %s", cluster.Quote(string(p.app))).WithHint("list them with: paas apps")
+		return nil, cluster.NotFound("app", "no app %s", cluster.Quote(string(p.app))).WithFix("list them", "paas apps")
 	}
 	if err := found.NoService(string(p.app) + " cannot have more or fewer replicas"); err != nil {
 		return nil, err
 	}
 	if found.Current == 0 {
 		return nil, cluster.Conflict("scale", "the size of the replicas of %s is unknown", p.app).Because("it has no release yet").
-			WithHint("deploy it first: paas deploy -a " + string(p.app))
+			WithFix("deploy it first", "paas deploy -a %s", p.app)
 	}
 	app, d := *found, in.State.Draft(in.State.Index()+1)
 	app.Autoscale = maps.Clone(app.Autoscale)
@@ -154,7 +154,7 @@ func (x selector) find(st *cluster.State) (nodes []*cluster.Node, err error) {
 	}
 	if len(nodes) == 0 {
 		return nil, cluster.NotFound("node", "no node is in zone %s", cluster.Quote(x.name)).
-			Because("the zones are %s", list(slices.Sorted(maps.Keys(zones)))).WithHint("list the nodes with: paas nodes")
+			Because("the zones are %s", list(slices.Sorted(maps.Keys(zones)))).WithFix("list the nodes", "paas nodes")
 	}
 	return nodes, nil
 }

@@ -65,7 +65,7 @@ func (s *Scenario) parseLoss(text string) error {
 	x := selector{cluster.LossKind(kind), name}
 	if !slices.Contains(cluster.LossKinds(), x.kind) || name == "" {
 		return cluster.Invalid("request", "--lose %s is not valid", cluster.Quote(text)).
-			Because("it must be node=NAME or zone=NAME").WithHint("for example: paas cluster what-if --lose zone=b")
+			Because("it must be node=NAME or zone=NAME").WithFix("for example", "paas cluster what-if --lose zone=b")
 	}
 	if !slices.Contains(s.lose, x) {
 		s.lose = append(s.lose, x)
@@ -78,7 +78,7 @@ const nodesRule = "it must be a list of KEY=VALUE with the keys count, zone, mem
 func (s *Scenario) parseNodes(text string) error {
 	pairs := strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })
 	bad := cluster.Invalid("request", "--add %s is not valid", cluster.Quote(strings.ReplaceAll(text, " ", ","))).
-		WithHint("for example: paas cluster what-if --add count=2,zone=b,memory=8G")
+		WithFix("for example", "paas cluster what-if --add count=2,zone=b,memory=8G")
 	if len(pairs) == 0 {
 		return bad.Because(nodesRule)
 	}
@@ -139,7 +139,7 @@ func (s *Scenario) parseScale(text string) error {
 		p.typ = cluster.ProcessType(typ)
 	}
 	bad := cluster.Invalid("scale", "--scale %s is not valid", cluster.Quote(text)).
-		WithHint("for example: paas cluster what-if --scale shop/web=10")
+		WithFix("for example", "paas cluster what-if --scale shop/web=10")
 	n, err := strconv.Atoi(number)
 	if err != nil || n < 0 || n > cluster.MaxReplicas {
 		return bad.Because("it must be APP=COUNT or APP/PROCESS=COUNT, with a count from 0 to %d", cluster.MaxReplicas)
