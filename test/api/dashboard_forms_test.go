@@ -77,7 +77,7 @@ func TestDashboardRunsTheCluster(t *testing.T) {
 	u.Submit("/backups/remove", "No off-site backups")
 
 	certificate, key := servertest.SelfSigned(t, "*.shop.example.com")
-	u.Submit("/apps/blog/domains", "on the Certificates page", "host", "*.shop.example.com")
+	u.Submit("/apps/blog/domains", "the Certificates page", "host", "*.shop.example.com")
 	u.Submit("/certificates", "The certificate is in use", "certificate", strings.ReplaceAll(certificate, "\n", "\r\n"), "private-key", key)
 	u.Submit("/apps/blog/domains", "uploaded", "host", "*.shop.example.com")
 

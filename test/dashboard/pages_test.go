@@ -62,12 +62,12 @@ func TestValuesAreNotRevealedWithoutTheFormKey(t *testing.T) {
 
 func TestRefusedVariablesReturnToTheirForm(t *testing.T) {
 	m := newFakeCluster(1, 1, 1)
-	m.configError = cluster.Conflict("busy", "a canary is running").WithHint("cancel it: paas deployments cancel -a shop")
+	m.configError = cluster.Conflict("busy", "a canary is running").WithFix("cancel it", "paas deployments cancel -a shop")
 	send := senderTo(t, m)
 	_, page := send("GET", "/apps/shop/config", "", nil)
 	status, page := send("POST", "/apps/shop/config", "/apps/shop/config",
 		url.Values{"key": {hidden.FindStringSubmatch(page)[2]}, "put.LOG_LEVEL": {"debug"}, "put.NEW": {"\nsecond line"}})
-	for _, want := range []string{"A canary is running. Cancel it on the Deployments page.", ">\ndebug<", `value="NEW"`, ">\n\nsecond line<"} {
+	for _, want := range []string{"A canary is running. Cancel it: open the Deployments page.", ">\ndebug<", `value="NEW"`, ">\n\nsecond line<"} {
 		if status != 409 || !strings.Contains(page, want) {
 			t.Errorf("status %d; want 409 and %q", status, want)
 		}

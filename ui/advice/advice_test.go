@@ -5,9 +5,10 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
+
+	"paas/cluster"
 )
 
 func markdown(parts []Part) (text string) {
@@ -20,61 +21,64 @@ func markdown(parts []Part) (text string) {
 	return text
 }
 
-func TestHintsNamePagesAndFields(t *testing.T) {
-	for _, c := range [][2]string{
-		{"fix it; see the events with: paas events -a shop", "fix it; see the events on [the Events page](/events)"},
-		{"detach it first: paas volumes detach data -a shop", "detach it first on [the Volumes page](/apps/shop/volumes)"},
-		{"Paas registry login r.test --username USER", "use [the Registries page](/registries)"},
-		{"fill it: paas cp --help", "fill it (see [“Processes” in the manual](/manual/processes))"},
-		{"to resume it: paas databases fail-over db --resume", "to resume it, use [the database's Plan page](/apps/db/plan)"},
-		{"see: paas source -p my_shop", "see [the project's Source page](/projects/my_shop/source)"},
-		{"lift it first: paas projects unprotect shop", "lift it first on [the project's Settings page](/projects/shop/settings)"},
-		{"see: paas logs -a ../x", "see the Logs page"},
-		{"see: paas help metrics store", "see [the manual](/manual?q=metrics+store)"},
-		{"check the URL; pipe an access token to --token -", "check the URL; enter an access token in the access token field"},
-		{"for example: --rate 20/s", "for example: 20/s"},
-		{"for example: --min 0 --idle 10m", "for example: 0 in the minimum field and 10m in the idle time field"},
-		{"to replace its value, add --replace", "to replace its value, select “Replace the variable”"},
-		{"back it up, then remove it with --force; the data stays", "back it up; the data stays"},
-		{"remove it: paas nodes remove n1 --force", "remove it (see [“Cluster” in the manual](/manual/cluster))"},
-		{"omit --connections", "leave the connections field empty"},
-		{"move the data\nor use --force to lose it", "move the data"},
+func TestFixesNamePagesAndFields(t *testing.T) {
+	run, see, flags := cluster.NewFix, cluster.Details, cluster.FlagFix
+	omit := func(name string) cluster.Fix { return new(cluster.Error).WithoutFlag(name).AllFixes()[0] }
+	for _, c := range []struct {
+		fix  cluster.Fix
+		want string
+	}{
+		{see("fix it", "paas events -a shop"), "fix it; see [the Events page](/events)"},
+		{run("detach it", "paas volumes detach data -a shop"), "detach it: open [the Volumes page](/apps/shop/volumes)"},
+		{run("to resume it", "paas databases fail-over db --resume"), "to resume it: open [the database's Plan page](/apps/db/plan)"},
+		{see("", "paas source -p my_shop"), "see [the project's Source page](/projects/my_shop/source)"},
+		{see("", "paas logs -a ../x"), "see the Logs page"},
+		{see("", "paas help metrics store"), "see [the manual](/manual?q=metrics+store)"},
+		{run("remove it", "paas nodes remove n1 --force"), "remove it: open [“Cluster” in the manual](/manual/cluster)"},
+		{run("try", "paas newer"), "try: paas newer"},
+		{flags("pass it", "token=-"), "pass it: use the access token field"},
+		{flags("for example", "rate=20/s"), "for example: 20/s"},
+		{flags("for example", "min=0", "idle=10m"), "for example: 0 in the minimum field and 10m in the idle time field"},
+		{flags("to replace its value", "replace"), "to replace its value: select “Replace the variable”"},
+		{flags("choose one", "node=NODE"), "choose one"},
+		{omit("connections"), "leave the connections field empty"},
+		{omit("sync"), ""},
 	} {
-		if got := markdown(Hint(c[0])); got != c[1] {
-			t.Errorf("%q:\n got %q\nwant %q", c[0], got, c[1])
+		if got := markdown(Of(cluster.Fixes{c.fix})); got != c.want {
+			t.Errorf("%q:\n got %q\nwant %q", c.fix, got, c.want)
+		}
+		if got := markdown(ofText(c.fix.String())); c.fix.Command != "" && got != c.want {
+			t.Errorf("%q as text:\n got %q\nwant %q", c.fix, got, c.want)
 		}
 	}
 }
 
+// ofText shows the hint of an older version.
+func ofText(hint string) []Part { return Of((&cluster.Error{Hint: hint}).AllFixes()) }
+
 func TestOtherTextIsKept(t *testing.T) {
-	for _, text := range []string{"", "paas sets PORT; remove it", "it failed: paas builds the image", "untrack it: git rm -r --cached DIR",
+	for _, text := range []string{"", "paas sets PORT; remove it", "it failed: paas sets PORT", "untrack it: git rm -r --cached DIR",
 		"add this key:\n\nssh-ed25519 AAAA paas shop", "deploy it: git push paas main"} {
-		if got := markdown(Hint(text)); got != text || Text(text) != text {
+		if got := markdown(ofText(text)); got != text || Text(text) != text {
 			t.Errorf("%q became %q and %q", text, got, Text(text))
 		}
 	}
 }
 
-// A hint with a new command needs a row in places.
-func TestEveryCommandInAHintHasAPlace(t *testing.T) {
-	literal, command := regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"`), regexp.MustCompile(`: paas [a-z]+`)
-	hints := 0
+// A fix with a new command needs a row in places.
+func TestEveryCommandOfAFixHasAPlace(t *testing.T) {
+	command := regexp.MustCompile(`(?:Fix|Details)\(.*,\s+"paas ([a-z][^"]*)`)
+	fixes := 0
 	for _, dir := range strings.Fields("api builder cluster project scheduler server services store") {
 		err := filepath.WalkDir("../../"+dir, func(file string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
 				return err
 			}
 			source, err := os.ReadFile(file)
-			for line := range strings.Lines(string(source)) {
-				if !strings.Contains(line, ": paas ") || !strings.Contains(line, "Hint(") {
-					continue
-				}
-				for _, quoted := range literal.FindAllString(line, -1) {
-					hint, _ := strconv.Unquote(quoted)
-					hints++
-					if got := markdown(Hint(hint)); command.MatchString(got) {
-						t.Errorf("%s: %q", file, got)
-					}
+			for _, m := range command.FindAllStringSubmatch(string(source), -1) {
+				fixes++
+				if _, ok := pageOf(strings.Fields(m[1])); !ok {
+					t.Errorf("%s: paas %s has no page", file, m[1])
 				}
 			}
 			return err
@@ -83,15 +87,15 @@ func TestEveryCommandInAHintHasAPlace(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if hints < 200 {
-		t.Errorf("only %d hints were found", hints)
+	if fixes < 200 {
+		t.Errorf("only %d fixes were found", fixes)
 	}
 }
 
 func FuzzLinksStayInTheDashboard(f *testing.F) {
-	f.Add("see: paas logs -a //example.com; paas help ?&; paas link")
+	f.Add("see: paas logs -a //example.com\nsee: paas help ?&\nsee: paas link")
 	f.Fuzz(func(t *testing.T, hint string) {
-		for _, p := range Hint(hint) {
+		for _, p := range ofText(hint) {
 			if p.Address != "" && (p.Address[0] != '/' || strings.Contains(p.Address, "//")) {
 				t.Errorf("a link leads to %q", p.Address)
 			}

@@ -1,2 +1,2 @@
-// Package advice rewrites the API's messages for the browser: a CLI command becomes a page, and a flag a field.
+// Package advice shows fixes in the browser: a command becomes a link to a page, and a flag becomes a field.
 package advice

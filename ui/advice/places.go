@@ -97,4 +97,5 @@ var fields = map[string]string{
 }
 
 // checkboxes names the checkbox for each flag that has one.
-var checkboxes = map[string]string{"replace": "“Replace the variable”", "copy-data": "the option to copy data"}
+var checkboxes = map[string]string{"replace": "“Replace the variable”", "copy-data": "the option to copy data",
+	"reuse": "the option to reuse data"}

@@ -3,10 +3,8 @@ package domains
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
-	"strings"
 
 	"paas/api"
 	"paas/cluster"
@@ -58,9 +56,6 @@ func addDomain(ctx context.Context, v *web.Visit) (string, error) {
 		return "", err
 	}
 	_, err = v.API.AddDomain(ctx, v.AppName(), in)
-	if e, ok := errors.AsType[*cluster.Error](err); ok && in.Host.Wildcard() && strings.Contains(e.Hint, "paas certs") {
-		err = e.WithHint("upload a wildcard certificate on the Certificates page first")
-	}
 	return v.AppPath("/domains"), err
 }
 

@@ -88,11 +88,7 @@ func Sentence(err error) string {
 	if !errors.As(err, &e) {
 		return "Something went wrong. See the server's log for details."
 	}
-	text := advice.Text(e.Error())
-	if e.Kind == cluster.KindInvalid {
-		text = advice.Fields(text)
-	}
-	return Capital(text) + "."
+	return Capital(advice.Text(e.Error())) + "."
 }
 
 // ShortCommit abbreviates a commit hash.

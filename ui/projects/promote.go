@@ -2,7 +2,6 @@ package projects
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -43,8 +42,7 @@ func askPromote(ctx context.Context, v *web.Visit) (*web.View, error) {
 
 // offersAnyway reports whether a promotion is refused only because an image was built with other variables.
 func offersAnyway(err error) bool {
-	e, ok := errors.AsType[*cluster.Error](err)
-	return ok && strings.HasSuffix(e.Hint, " --anyway")
+	return cluster.HasCode(err, "promote_config")
 }
 
 // showPromotion adds a plan to c. It adds a button only if a service gets a release.

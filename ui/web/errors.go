@@ -24,14 +24,14 @@ func CodeOf(err error) string {
 	return ""
 }
 
-// Hint returns the hint of an API error as a sentence that names pages and fields instead of commands and flags.
-func Hint(hint string) []advice.Part {
-	parts := slices.DeleteFunc(advice.Hint(hint), func(p advice.Part) bool { return p.Text == "" })
+// Hint returns the fixes of an API error as a sentence that names pages and fields.
+func Hint(fixes cluster.Fixes) []advice.Part {
+	parts := slices.DeleteFunc(advice.Of(fixes), func(p advice.Part) bool { return p.Text == "" })
 	if len(parts) == 0 {
 		return nil
 	}
 	parts[0].Text = humanize.Capital(parts[0].Text)
-	if strings.Contains(hint, "\n") || strings.HasSuffix(hint, ".") { // a last line may be something to copy
+	if hint := fixes.String(); strings.Contains(hint, "\n") || strings.HasSuffix(hint, ".") { // a last line may be something to copy
 		return parts
 	}
 	return append(parts, advice.Part{Text: "."})
@@ -41,7 +41,7 @@ func Hint(hint string) []advice.Part {
 func Explain(err error) string {
 	text := humanize.Sentence(err) + " "
 	if e, ok := errors.AsType[*cluster.Error](err); ok {
-		for _, p := range Hint(e.Hint) {
+		for _, p := range Hint(e.AllFixes()) {
 			text += p.Text
 		}
 	}
@@ -77,8 +77,9 @@ func noPage(context.Context, *Visit) (*View, error) {
 
 // problem is the content of an error page.
 type problem struct {
-	Message, Reason, Hint string
-	Back                  string // the page nearest to a form's address; "" after other requests
+	Message, Reason string
+	Hint            cluster.Fixes
+	Back            string // the page nearest to a form's address; "" after other requests
 }
 
 // Fail shows an error, next to the form if one was submitted, or redirects to the login page.
@@ -111,7 +112,7 @@ func (s *Site) Fail(w http.ResponseWriter, r *http.Request, v *Visit, err error)
 // problemOf returns what the user may know of an error. It logs an unexpected one.
 func (s *Site) problemOf(r *http.Request, err error) problem {
 	if e, ok := errors.AsType[*cluster.Error](err); ok {
-		return problem{Message: advice.Text(e.Message), Reason: advice.Text(e.Reason), Hint: e.Hint}
+		return problem{Message: advice.Text(e.Message), Reason: advice.Text(e.Reason), Hint: e.AllFixes()}
 	}
 	s.Log.Error("cannot build page", "path", r.URL.Path, "err", err)
 	return problem{Message: "Something went wrong", Reason: "see the server's log for details"}

@@ -76,7 +76,7 @@ func insertError(form *html.Node, e *cluster.Error) {
 	const id = "form-problem"
 	note := element(atom.P, "class", "note more lines", "role", "alert", "id", id)
 	note.AppendChild(&html.Node{Type: html.TextNode, Data: humanize.Sentence(e) + " "})
-	for _, p := range Hint(e.Hint) {
+	for _, p := range Hint(e.AllFixes()) {
 		parent := note
 		if p.Address != "" { // in a new tab, so that the form keeps its values
 			parent = element(atom.A, "href", p.Address, "target", "_blank")

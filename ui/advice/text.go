@@ -1,0 +1,39 @@
+package advice
+
+import (
+	"strings"
+
+	"paas/cluster"
+)
+
+// Some messages have no fixes: warnings, events, the summaries of alerts, and the errors of older versions. If a line
+// of one ends as cluster.Fix prints a command, the command still becomes a page. No other words matter, and a line that
+// does not match is shown as it is.
+
+// Text returns a message that is only text, with a page in place of the command at the end of a line.
+func Text(message string) string {
+	var b strings.Builder
+	for _, p := range linkCommands(message) {
+		b.WriteString(p.Text)
+	}
+	return b.String()
+}
+
+// printedFixRE is the inverse of cluster.Fix.String. It captures the text of a fix with Details or that of another, the
+// command, and a full stop.
+var printedFixRE = cluster.Pattern(`^(?:(?:(.*); )?[Ss]ee|(.+)): (paas(?: [^ ()]*[^ (),;:.])+)(\.?)$`)
+
+func linkCommands(message string) (all []Part) {
+	for i, line := range strings.Split(message, "\n") {
+		if i > 0 {
+			all = append(all, Part{Text: "\n"})
+		}
+		m := printedFixRE().FindStringSubmatch(line)
+		if m == nil {
+			all = append(all, Part{Text: line})
+			continue
+		}
+		all = append(append(all, withPage(cluster.Fix{Text: m[1] + m[2], Command: m[3], Details: m[2] == ""})...), Part{Text: m[4]})
+	}
+	return all
+}
