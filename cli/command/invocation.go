@@ -175,7 +175,8 @@ func (in *Invocation) Explain(t *Target, err error) error {
 			" --ca-fingerprint sha256:… --token TOKEN\nthe server's console shows both values")
 	case e.Code == "app" && e.Kind == cluster.KindNotFound && t.Name != "":
 		if others := in.otherContexts(t.Name); others != "" {
-			return e.WithHint(e.Hint + "\nthe current context is " + t.Name + "; to use another (" + others + "): paas apps -c NAME")
+			other := cluster.NewFix("the current context is "+t.Name+"; to use another ("+others+")", "paas apps -c NAME")
+			return e.WithFixes(append(e.AllFixes(), other)...)
 		}
 	}
 	return err

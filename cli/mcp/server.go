@@ -39,6 +39,7 @@ type config struct {
 type server struct {
 	config
 	protocol   *sdk.Server
+	tools      []string
 	pages      pages
 	operations operations
 	// helping serializes the help pages, because parsing a command line writes to its flags.
@@ -87,6 +88,7 @@ func add[In any](s *server, hints *sdk.ToolAnnotations, name, description string
 		panic(fmt.Sprintf("describe the arguments of %s: %v", name, err)) // it depends only on the type
 	}
 	tool := &sdk.Tool{Name: name, Description: description, InputSchema: schema, Annotations: hints}
+	s.tools = append(s.tools, name)
 	s.protocol.AddTool(tool, func(ctx context.Context, r *sdk.CallToolRequest) (*sdk.CallToolResult, error) {
 		var in In
 		if err := decodeArguments(r.Params.Arguments, resolved, &in); err != nil {
@@ -117,10 +119,11 @@ func badArgument(format string, args ...any) error {
 
 // problem is a cluster.Error for an agent.
 type problem struct {
-	Code    string `json:"code"`
-	Message string `json:"message"`
-	Reason  string `json:"reason,omitempty"`
-	Hint    string `json:"hint,omitempty"`
+	Code    string     `json:"code"`
+	Message string     `json:"message"`
+	Reason  string     `json:"reason,omitempty"`
+	Hint    string     `json:"hint,omitempty"`
+	Calls   []toolCall `json:"suggested_calls,omitempty"`
 }
 
 // problemOf returns nil for nil.
@@ -129,7 +132,7 @@ func (s *server) problemOf(err error) *problem {
 		return nil
 	}
 	e := display.AsError(s.explain(err))
-	return &problem{Code: e.Code, Message: e.Message, Reason: e.Reason, Hint: e.Hint}
+	return &problem{Code: e.Code, Message: e.Message, Reason: e.Reason, Hint: e.Hint, Calls: s.callsFor(e.AllFixes())}
 }
 
 // respond encodes what a tool has returned. If there is an error, a result that is not nil already describes it.

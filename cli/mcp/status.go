@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -89,7 +90,7 @@ func (s *server) status(ctx context.Context, in statusArguments) (any, error) {
 			out.Missing = append(out.Missing, fmt.Sprintf("%s: %v", part.name, err))
 		}
 	}
-	if o := out.Operation; o != nil && o.Error != nil && out.Failure != nil && *o.Error == *out.Failure {
+	if o := out.Operation; o != nil && reflect.DeepEqual(o.Error, out.Failure) {
 		o.Error = nil // once is enough
 	}
 	return out, nil

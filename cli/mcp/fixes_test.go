@@ -1,0 +1,32 @@
+package mcp
+
+import (
+	"fmt"
+	"testing"
+
+	"paas/cli/command"
+	"paas/cluster"
+)
+
+func TestAFixNamesTheToolThatDoesTheSame(t *testing.T) {
+	c := config{program: &command.Program{}, explain: func(err error) error { return err }}
+	s, e := newServer(c), cluster.Conflict("busy", "it is busy")
+	for line, want := range map[string]string{
+		"paas ps -a blog":                   "[{why status map[app:blog]}]",
+		"paas help build nodes":             "[{why help map[topic:build nodes]}]",
+		"paas rollback v3 -a blog":          "[{why rollback map[app:blog release:3]}]",
+		"paas scale web=0 -a blog":          "[{why scale map[app:blog process:web replicas:0]}]",
+		"paas rollback --with-data -a blog": "[]",
+		"paas scale web=2":                  "[]",
+		"paas logs -a APP":                  "[]",
+		"paas volumes -a blog":              "[]",
+	} {
+		if got := fmt.Sprint(s.problemOf(e.WithFix("why", "%s", line)).Calls); got != want {
+			t.Errorf("%s: got %s, want %s", line, got, want)
+		}
+	}
+	c.readOnly = true
+	if calls := newServer(c).problemOf(e.WithFix("undo it", "paas rollback -a blog")).Calls; calls != nil {
+		t.Errorf("a read-only server suggests %v", calls)
+	}
+}
