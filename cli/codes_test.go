@@ -18,7 +18,7 @@ import (
 
 // codeArgument maps error constructors to the index of their code argument.
 var codeArgument = map[string]int{"Invalid": 0, "NotFound": 0, "Conflict": 0, "Errorf": 1, "Failed": 0, "FailedAt": 0,
-	"unavailable": 0}
+	"unavailable": 0, "NoStartCommand": 0}
 
 // codesInSource returns the codes that the source passes to error constructors or assigns to a failure's field.
 func codesInSource(t *testing.T) map[string]string {

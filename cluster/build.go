@@ -18,6 +18,8 @@ type Build struct {
 	FinishedAt time.Time  `json:"finished_at,omitzero"`
 	Failure    string     `json:"failure,omitempty"` // one line for users
 	Node       NodeID     `json:"node"`              // where its log lies
+	// Cause is that of the error behind Failure.
+	Cause Cause `json:"cause,omitempty"`
 	// Bases are the images that it began with, in the order of the Dockerfile. A static site has none.
 	Bases []Base `json:"bases,omitempty"`
 	// Builders has a node for each architecture. It is empty in a cluster of one node, and for a prebuilt image.

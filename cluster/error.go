@@ -45,6 +45,24 @@ type Error struct {
 	Err     error  `json:"-" cbor:"-"`       // for logs and errors.Is; never shown to users
 	// Fixes has the hint as data; read it with AllFixes. It is a pointer so that errors stay comparable.
 	Fixes *Fixes `json:"fixes,omitempty"`
+	Cause Cause  `json:"cause,omitempty"`
+}
+
+// Cause marks the failures of builds that have the same fix, whatever their codes. It is empty for most.
+type Cause string
+
+// The causes.
+const (
+	CauseNoStartCommand Cause = "no_start_command"
+	CauseUnknownAppType Cause = "unknown_app_type"
+)
+
+// CauseOf returns the cause of the first Error in err's chain, or "".
+func CauseOf(err error) Cause {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.Cause
+	}
+	return ""
 }
 
 func (e *Error) Error() string {
@@ -67,6 +85,13 @@ func (e *Error) Because(format string, args ...any) *Error {
 func (e *Error) WithHint(hint string) *Error {
 	c := *e
 	c.Hint, c.Fixes = hint, nil
+	return &c
+}
+
+// WithCause returns a copy with a cause.
+func (e *Error) WithCause(cause Cause) *Error {
+	c := *e
+	c.Cause = cause
 	return &c
 }
 

@@ -20,4 +20,6 @@ type Event struct {
 	// no request caused the change.
 	Source  string `json:"source,omitempty"`
 	Request string `json:"request,omitempty"`
+	// Args is zero in events from before LevelCauses, so read it with Arguments.
+	Args EventArgs `json:"args,omitzero"`
 }

@@ -138,7 +138,7 @@ const lookedFor = "Dockerfile, index.html, package.json, requirements.txt, go.mo
 
 // undetectedError returns the error for a tree of no known kind. It lists the expected and the actual files.
 func undetectedError(fsys fs.FS) error {
-	e := Failed("detect", "cannot detect the app type")
+	e := Failed("detect", "cannot detect the app type").WithCause(cluster.CauseUnknownAppType)
 	names := topNames(fsys)
 	if len(names) == 0 {
 		return e.Because("the source tree is empty").WithHint("add files and commit them, because a push only sends " +

@@ -51,7 +51,7 @@ func (s Settings) Processes(method Method, img ImageFacts) (map[cluster.ProcessT
 		table[t] = p
 	}
 	if len(table) == 0 {
-		return nil, Failed("processes", "no start command found").
+		return nil, NoStartCommand("processes").
 			Because("the app has no Procfile, no process in paas.toml, and no command in its image").
 			WithHint(`add CMD to the Dockerfile, or a Procfile with a line such as "web: ./server"`)
 	}
@@ -133,7 +133,7 @@ func (s Settings) command(p *cluster.Process, t cluster.ProcessType, method Meth
 	}
 	if line == "" && t == cluster.ProcessWeb && method == MethodBuildpacks {
 		if p.Command = img.Command; p.Command == nil { // it is a link to the launcher, so it replaces the entrypoint
-			return Failed("processes", "no start command found").Because("the buildpacks defined no web or default process").
+			return NoStartCommand("processes").Because("the buildpacks defined no web or default process").
 				WithHint(`add a Procfile with a line such as "web: ./server"`)
 		}
 	}
@@ -255,4 +255,9 @@ func (s Settings) Formation() map[cluster.ProcessType]int {
 		return nil
 	}
 	return s.AppJSON.Formation
+}
+
+// NoStartCommand returns the error for an app that has nothing to run.
+func NoStartCommand(code string) *cluster.Error {
+	return Failed(code, "no start command found").WithCause(cluster.CauseNoStartCommand)
 }

@@ -60,7 +60,7 @@ func planDeno(src source) (*Recipe, error) {
 	}
 	if !src.settings.DefinesWeb() {
 		if a.start = a.web(tasks["start"]); a.start == nil {
-			return nil, detect.Failed("deno", "no start command found").
+			return nil, detect.NoStartCommand("deno").
 				Because("%s has no start task, and none of these files exists: %s", name, strings.Join(denoEntries, ", ")).
 				WithHint(`add to ` + name + `: "tasks": { "start": "deno run -A main.ts" }`)
 		}

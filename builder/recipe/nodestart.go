@@ -171,6 +171,7 @@ func foreignAdapter(name string) error {
 // noStart returns the error for an app that can be neither started nor served.
 func (n *nodeApp) noStart() error {
 	e := detect.FailedAt("package.json", max(1, n.src.line("package.json", `"scripts"`)), "no start command found").
+		WithCause(cluster.CauseNoStartCommand).
 		Because("it has no start script or main file, and no server.js, index.js or app.js was found")
 	if len(n.workspaces) > 0 && n.member == "" {
 		return e.WithFixes(cluster.NewFix("set the app directory", "paas apps update --folder %s", n.workspaces[0]),

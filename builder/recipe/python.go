@@ -41,7 +41,7 @@ func planPython(src source) (*Recipe, error) {
 		if p.web = pythonWeb(src, packages); p.web == nil && src.isBot() {
 			worker = detect.Implied{Type: "worker", Command: "python bot.py", Origin: "a bot needs no port"}
 		} else if p.web == nil {
-			return nil, detect.Failed("python", "no start command found").
+			return nil, detect.NoStartCommand("python").
 				Because("found no Procfile, no Django project with a wsgi.py and none of %s", strings.Join(pythonEntryPoints[:5], ", ")).
 				WithHint(`add a Procfile with the line "web: gunicorn app:app --bind 0.0.0.0:$PORT"`)
 		}

@@ -84,7 +84,7 @@ func planRuby(src source) (*Recipe, error) {
 	r.planBuild(src)
 	if !src.settings.DefinesWeb() && r.site == "" {
 		if r.start = r.web(src); r.start == nil {
-			return nil, detect.Failed("ruby", "no start command found").
+			return nil, detect.NoStartCommand("ruby").
 				Because("found no config.ru, no config/application.rb, and no %s that requires sinatra", rubyEntryPoints[0]).
 				WithHint(`add a Procfile with the line "web: bundle exec ruby server.rb"`)
 		}

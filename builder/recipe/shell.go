@@ -18,7 +18,7 @@ func planShell(src source) (*Recipe, error) {
 	}
 	if !src.settings.DefinesWeb() {
 		if start = []string{cmp.Or(shell, "bash"), detect.StartScript}; !detect.IsFile(src, detect.StartScript) {
-			return nil, detect.Failed("detect", "no start command found").Because("found no %s", detect.StartScript).
+			return nil, detect.NoStartCommand("detect").Because("found no %s", detect.StartScript).
 				WithHint(`add it, or a Procfile with a line such as "web: ./server"`)
 		}
 	}

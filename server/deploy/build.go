@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"paas/builder"
@@ -77,8 +76,8 @@ func (s *Session) build(ctx context.Context, job buildpool.Job, tests Tests) (_ 
 	if ferr := d.finishBuild(ctx, job.ID, result, err); ferr != nil && err == nil {
 		err = ferr
 	}
-	if e, ok := errors.AsType[*cluster.Error](err); ok && strings.HasSuffix(e.Message, "no start command found") && app.Project == nil && app.Child == nil {
-		err = e.WithFixes(e.AllFixes().Or(diagnosis.Hint(diagnosis.OfBuild(app, e.Message))...)...)
+	if e, ok := errors.AsType[*cluster.Error](err); ok && e.Cause == cluster.CauseNoStartCommand {
+		err = e.WithFixes(e.AllFixes().Or(diagnosis.Hint(diagnosis.OfBuild(app, e.Cause, e.Message))...)...)
 	}
 	return result, err
 }
@@ -186,7 +185,7 @@ func (d *Deployer) finishBuild(ctx context.Context, id cluster.BuildID, result *
 	case Cancelled(err):
 		cmd.State, cmd.Failure = cluster.BuildCancelled, "cancelled"
 	default:
-		cmd.State, cmd.Failure = cluster.BuildFailed, control.ErrorLine(err)
+		cmd.State, cmd.Failure, cmd.Cause = cluster.BuildFailed, control.ErrorLine(err), cluster.CauseOf(err)
 	}
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()

@@ -29,7 +29,7 @@ func (d *Deployer) Diagnose(ctx context.Context, name cluster.AppName) (*api.Dia
 	}
 	switch buildIsNewer := b.CreatedAt.After(x.CreatedAt); {
 	case buildIsNewer && b.State == cluster.BuildFailed:
-		return &api.Diagnosis{Build: b.ID, Fixes: diagnosis.OfBuild(app, b.Failure)}, nil
+		return &api.Diagnosis{Build: b.ID, Fixes: diagnosis.OfBuild(app, b.Cause, b.Failure)}, nil
 	case buildIsNewer && !b.State.Ended(), x.State != cluster.DeploymentFailed, x.Failure == nil:
 		return &api.Diagnosis{}, nil
 	}

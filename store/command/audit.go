@@ -18,6 +18,7 @@ type Audit struct {
 	App    cluster.AppName
 	Target string
 	Text   string
+	Args   cluster.EventArgs `cbor:",omitzero"`
 }
 
 func (c Audit) apply(d *cluster.Draft) (Outcome, error) {
@@ -32,7 +33,7 @@ func (c Audit) apply(d *cluster.Draft) (Outcome, error) {
 	if c.Action == cluster.ActionBackupKeyRead {
 		putKeyStatus(d, cluster.KeyRead)
 	}
-	c.event(d, cluster.Event{Action: c.Action, App: c.App, Target: oneLine(c.Target), Text: c.Text})
+	c.event(d, cluster.Event{Action: c.Action, App: c.App, Target: oneLine(c.Target), Text: c.Text, Args: c.Args})
 	return Outcome{}, nil
 }
 

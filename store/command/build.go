@@ -51,6 +51,7 @@ type FinishBuild struct {
 	Reason  string
 	Image   cluster.Image
 	Failure string
+	Cause   cluster.Cause  `cbor:",omitempty"`
 	Bases   []cluster.Base `cbor:",omitempty"`
 	// Rejected ends a build again that has succeeded, because it gets no release. Only State and Failure apply.
 	// Such a build can be cancelled only while it is resumable, because no other record tells whether it has a release.
@@ -92,6 +93,7 @@ func (c FinishBuild) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	b := *found
 	b.Method, b.Reason, b.Image, b.Bases = oneLine(c.Method), oneLine(c.Reason), c.Image, c.Bases[max(0, len(c.Bases)-keptBases):]
+	b.Cause = cluster.Cause(oneLine(string(c.Cause)))
 	endBuild(c.By, d, b, c.State, c.Failure)
 	return Outcome{Build: c.ID}, nil
 }

@@ -108,6 +108,9 @@ func (b By) event(d *cluster.Draft, e cluster.Event) {
 	if d.State().Settings().FeatureLevel < cluster.LevelUsers {
 		e.Before, e.After, e.Source, e.Request = "", "", "", ""
 	}
+	if e.Args.Reason = oneLine(e.Args.Reason); d.State().Settings().FeatureLevel < cluster.LevelCauses {
+		e.Args = cluster.EventArgs{}
+	}
 	d.Event(b.At, e)
 }
 

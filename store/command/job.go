@@ -256,6 +256,7 @@ func recordResult(b By, d *cluster.Draft, a *cluster.Allocation, r cluster.RunRe
 	}
 	if !a.IsJobRun() {
 		if !a.Run.Abandoned {
+			e.Args = cluster.EventArgs{Reason: r.Reason, Result: r.Status}
 			b.event(d, e)
 		}
 		return

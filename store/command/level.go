@@ -165,6 +165,9 @@ func Downgrade(s *cluster.State, c Command) Command {
 	if s.Settings().FeatureLevel < cluster.LevelOrigins {
 		c = withoutIssuers(c)
 	}
+	if s.Settings().FeatureLevel < cluster.LevelCauses {
+		c = withoutCauses(c)
+	}
 	if s.Settings().FeatureLevel >= cluster.LevelReservations {
 		return c
 	}

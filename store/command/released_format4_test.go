@@ -23,6 +23,11 @@ var addedSinceFormat4 = map[string]string{
 	"command.NoteRehearsal.DamagedPacks": "packs exist from level 6 on",
 	"cluster.BackupSettings.former":      "it is set from level 6 on",
 
+	"cluster.Event.args":        "it is set from level 6 on",
+	"command.Audit.Args":        "Downgrade removes it",
+	"cluster.Build.cause":       "it comes from FinishBuild.Cause",
+	"command.FinishBuild.Cause": "Downgrade removes it",
+
 	"command.Rollback.SkipReleaseCommand": "it needs level 6",
 	"command.AcceptVolumeLoss.AnyNode":    "it needs level 6",
 	"cluster.Declaration.omit_port":       "a release with it needs level 6",

@@ -170,6 +170,7 @@ func (c RecordSource) commitEvent(d *cluster.Draft) {
 	case last.State == cluster.CommitSkipped, last.State == cluster.CommitBlocked, last.State == cluster.CommitFailed,
 		last.State == cluster.CommitHeld:
 		unitEvent(c.By, d, c.unit(), cluster.Event{Action: "source." + string(last.State), Target: last.Commit[:7],
-			Text: fmt.Sprintf("commit %.7s was not deployed: %.200s", last.Commit, last.Reason)})
+			Text: fmt.Sprintf("commit %.7s was not deployed: %.200s", last.Commit, last.Reason),
+			Args: cluster.EventArgs{Project: c.Project, Reason: last.Reason}})
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -122,17 +121,18 @@ func runRows(running []api.OneOffRun, events []cluster.Event) []runRow {
 
 // endedRun returns the row of a finished command. began is zero if the start event is too old.
 func endedRun(began, end cluster.Event) runRow {
+	exit := end.Arguments()
 	r := runRow{Name: end.Target, ID: fmt.Sprintf("%s-%d", end.Target, end.Index), Condition: health.Broken,
-		Word: strings.TrimPrefix(end.Text, end.Target+" "), Began: began.At, Ended: end.At}
+		Word: exit.Reason, Began: began.At, Ended: end.At}
 	if began.At.IsZero() {
 		r.Began = end.At
 	} else {
 		r.Text = "by " + began.Actor
 	}
-	switch r.Word {
-	case "exited with code 0":
+	switch exit.Result {
+	case cluster.RunSucceeded:
 		r.Condition = health.Healthy
-	case "was stopped":
+	case cluster.RunStopped:
 		r.Condition = health.Off
 	}
 	return r

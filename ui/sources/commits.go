@@ -38,7 +38,7 @@ func loadCommits(ctx context.Context, v *web.Visit, p *api.ProjectInfo, last *cl
 	g.SetLimit(8)
 	var events []cluster.Event
 	g.Go(func() error {
-		page, err := v.API.ListEvents(ctx, api.EventQuery{Action: []string{"source"}, Search: "project " + string(p.Name) + ": commit"})
+		page, err := v.API.ListEvents(ctx, api.EventQuery{Action: []string{"source"}, Search: cluster.Unit{Project: p.Name}.String()})
 		events = page.Items
 		return err
 	})
@@ -88,8 +88,8 @@ func commitsOf(project cluster.ProjectName, last *cluster.SourceCommit, releases
 		r.Info, r.Releases = cmp.Or(r.Info, release.CommitInfo), append(r.Releases, release)
 	}
 	for _, e := range events {
-		if reason, ok := strings.CutPrefix(e.Text, "project "+string(project)+": commit "+e.Target+" was not deployed: "); ok {
-			record(e.Target, cluster.CommitState(strings.TrimPrefix(e.Action, "source.")), reason, e.At)
+		if args := e.Arguments(); args.Project == project {
+			record(e.Target, cluster.CommitState(strings.TrimPrefix(e.Action, "source.")), args.Reason, e.At)
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b commitRow) int { return b.At.Compare(a.At) })

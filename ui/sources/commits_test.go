@@ -17,7 +17,7 @@ func TestRecentCommitsComeFromReleasesAndEvents(t *testing.T) {
 		{App: "web", Commit: "aaaaaaa1", CreatedAt: at(6)}, // new variables
 	}
 	events := []cluster.Event{
-		{Action: "source.failed", Target: "bbbbbbb", At: at(3), Text: "project shop: commit bbbbbbb was not deployed: no file"},
+		{Action: "source.failed", Target: "bbbbbbb", At: at(3), Args: cluster.EventArgs{Project: "shop", Reason: "no file"}},
 		{Action: "source.held", Target: "ccccccc", At: at(4), Text: "project shop: commit ccccccc was not deployed: it opens a port"},
 		{Action: "source.failed", Target: "eeeeeee", At: at(7), Text: "project workshop: commit eeeeeee was not deployed: no file"},
 	}

@@ -25,7 +25,7 @@ func TestDetachedCommandOutlivesItsClient(t *testing.T) {
 			return func() bool {
 				list, _ := h.Client.Events(t.Context(), "blog", 5) // the poll retries after an error
 				for _, e := range list {
-					if e.Action == "run.ended" && strings.Contains(e.Text, what) {
+					if e.Action == "run.ended" && strings.Contains(e.Text, what) && e.Args.Result != "" {
 						return true
 					}
 				}

@@ -89,9 +89,9 @@ func (r *Runner) startInMemory(ctx context.Context, in mesh.RunRequest) (*api.On
 		defer p.end()
 		ctx, end := r.register(ctx, p.info)
 		code, err := p.calls.Run(ctx, p.in, &control.OutputTerminal{Out: io.Discard}) // the agent stores the logs
-		text := exitText(ctx, p.info.Instance, code, err)
+		exit := exitOf(ctx, code, err)
 		end()
-		r.recordExit(ctx, &p.info, text)
+		r.recordExit(ctx, &p.info, exit)
 	}
 	select {
 	case r.detached <- conduct:
@@ -102,26 +102,30 @@ func (r *Runner) startInMemory(ctx context.Context, in mesh.RunRequest) (*api.On
 	}
 }
 
-// exitText describes how a command with the context ctx ended.
-func exitText(ctx context.Context, instance string, code int, err error) string {
+// exitOf describes how a command with the context ctx ended.
+func exitOf(ctx context.Context, code int, err error) cluster.EventArgs {
+	exit := cluster.EventArgs{Result: cluster.RunFailed, Reason: fmt.Sprint("exited with code ", code)}
 	switch {
 	case errors.Is(context.Cause(ctx), errRunStopped):
-		return instance + " was stopped"
+		exit.Result, exit.Reason = cluster.RunStopped, "was stopped"
 	case ctx.Err() != nil:
-		return instance + " was stopped: its server lost leadership"
+		exit.Reason = "was stopped: its server lost leadership"
 	case err != nil:
-		return instance + " did not finish: " + control.ErrorLine(err)
+		exit.Reason = "did not finish: " + control.ErrorLine(err)
 	case code == 127:
-		return instance + " did not run: command not found in the image"
+		exit.Reason = "did not run: command not found in the image"
+	case code == 0:
+		exit.Result = cluster.RunSucceeded
 	}
-	return fmt.Sprintf("%s exited with code %d", instance, code)
+	return exit
 }
 
 // recordExit records the end of a detached command as an event.
-func (r *Runner) recordExit(ctx context.Context, run *api.OneOffRun, text string) {
+func (r *Runner) recordExit(ctx context.Context, run *api.OneOffRun, exit cluster.EventArgs) {
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
-	event := command.Audit{By: control.Platform(), Action: "run.ended", App: run.App, Target: run.Instance, Text: text}
+	event := command.Audit{By: control.Platform(), Action: "run.ended", App: run.App, Target: run.Instance,
+		Text: run.Instance + " " + exit.Reason, Args: exit}
 	if _, err := r.Store.Propose(ctx, event); err != nil {
 		r.Log.Warn("failed to record the exit of a one-off job", "app", string(run.App), "instance", run.Instance, "err", err)
 	}

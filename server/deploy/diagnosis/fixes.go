@@ -65,15 +65,15 @@ func OfDeployment(st *cluster.State, x *cluster.Deployment, log []string) (fixes
 		Commands: []string{retry + " --env " + append(slices.Clone(missing), "KEY")[0] + "=VALUE"}})
 }
 
-// OfBuild returns the fixes of a build that has failed for the given reason.
-func OfBuild(app *cluster.App, failure string) []api.Fix {
+// OfBuild returns the fixes of a build that has failed. failure may quote the output of its tools.
+func OfBuild(app *cluster.App, cause cluster.Cause, failure string) []api.Fix {
 	update := "paas apps update -a " + string(app.Name)
 	switch {
 	case app.Service != nil || app.Child != nil || app.Project != nil:
 		return nil
-	case strings.Contains(failure, "no start command found"):
+	case cause == cluster.CauseNoStartCommand:
 		return []api.Fix{startCommand(app.Name)}
-	case strings.Contains(failure, "cannot detect the app type"):
+	case cause == cluster.CauseUnknownAppType:
 		return []api.Fix{{Kind: api.FixSettings, Title: "Choose the directory or Dockerfile", Commands: []string{update + " --folder DIR"}}}
 	}
 	fixes := []api.Fix{{Kind: api.FixSettings, Title: "Edit build settings", Commands: []string{update + " --help"}},

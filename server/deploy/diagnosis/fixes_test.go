@@ -71,3 +71,15 @@ func TestOnlyANewAppAdoptsItsOnlyPort(t *testing.T) {
 		}
 	}
 }
+
+func TestTheCauseOfABuildChoosesItsFix(t *testing.T) {
+	for cause, want := range map[cluster.Cause]string{
+		cluster.CauseNoStartCommand: "Set the start command",
+		cluster.CauseUnknownAppType: "Choose the directory or Dockerfile",
+		"":                          "Edit build settings", // as in the records of older versions
+	} {
+		if got := OfBuild(&cluster.App{Name: "blog"}, cause, "any words")[0].Title; got != want {
+			t.Errorf("%q: got %s", cause, got)
+		}
+	}
+}
