@@ -144,9 +144,9 @@ func (a *AppInfo) StatusText() string {
 	return strings.ReplaceAll(string(status), "-", " ")
 }
 
-// NewestFailed reports whether the newest release did not start, or did not stay up.
+// NewestFailed reports whether the newest release did not start, or did not stay up, and is still wanted.
 func (a *AppInfo) NewestFailed() bool {
-	return a.Last != nil && a.Last.State == cluster.DeploymentFailed && a.Last.Release > a.Current
+	return a.Last != nil && a.Last.State == cluster.DeploymentFailed && a.Last.Release > a.Current && !a.Last.Resolved
 }
 
 // Health returns the class of s.

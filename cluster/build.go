@@ -20,6 +20,8 @@ type Build struct {
 	Node       NodeID     `json:"node"`              // where its log lies
 	// Cause is that of the error behind Failure.
 	Cause Cause `json:"cause,omitempty"`
+	// Resolved is set once the change that failed to build is no longer wanted.
+	Resolved bool `json:"resolved,omitempty"`
 	// Bases are the images that it began with, in the order of the Dockerfile. A static site has none.
 	Bases []Base `json:"bases,omitempty"`
 	// Builders has a node for each architecture. It is empty in a cluster of one node, and for a prebuilt image.

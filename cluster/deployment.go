@@ -18,6 +18,8 @@ type Deployment struct {
 	Failure    *Failure        `json:"failure,omitempty"`
 	// Problem is set if a first deployment has succeeded but failed its first request, as in "web.1 crashed on GET /".
 	Problem string `json:"problem,omitempty"`
+	// Resolved is set once the change that failed is no longer wanted, or the app has served requests after its Problem.
+	Resolved bool `json:"resolved,omitempty"`
 	// Returns is set if From was healthy when the deployment began. It is restored if Release does not stay up; see
 	// State.OnTrial.
 	Returns bool `json:"returns,omitempty"`

@@ -166,7 +166,7 @@ func printDeployment(in *command.Invocation, app *api.AppInfo, list *api.Process
 // printFailure prints why the newest release does not serve, and how to retry it.
 func printFailure(in *command.Invocation, app *api.AppInfo) {
 	x := app.Last
-	if app.Deployment != nil || x == nil || x.State != cluster.DeploymentFailed || x.Release < app.Current {
+	if app.Deployment != nil || x == nil || x.State != cluster.DeploymentFailed || x.Release < app.Current || x.Resolved {
 		return
 	}
 	why := ""

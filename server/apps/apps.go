@@ -243,7 +243,7 @@ func openBuild(st *cluster.State, app *cluster.App) (newest *cluster.Build) {
 		return newest
 	}
 	latest, err := st.Release(app.Name, app.Latest)
-	if newest.State != cluster.BuildFailed || err == nil && latest.CreatedAt.After(newest.CreatedAt) {
+	if newest.State != cluster.BuildFailed || newest.Resolved || err == nil && latest.CreatedAt.After(newest.CreatedAt) {
 		return nil
 	}
 	return newest

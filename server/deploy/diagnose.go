@@ -28,9 +28,9 @@ func (d *Deployer) Diagnose(ctx context.Context, name cluster.AppName) (*api.Dia
 	for x = range st.Deployments(name) {
 	}
 	switch buildIsNewer := b.CreatedAt.After(x.CreatedAt); {
-	case buildIsNewer && b.State == cluster.BuildFailed:
+	case buildIsNewer && b.State == cluster.BuildFailed && !b.Resolved:
 		return &api.Diagnosis{Build: b.ID, Fixes: diagnosis.OfBuild(app, b.Cause, b.Failure)}, nil
-	case buildIsNewer && !b.State.Ended(), x.State != cluster.DeploymentFailed, x.Failure == nil:
+	case buildIsNewer && !b.State.Ended(), x.State != cluster.DeploymentFailed, x.Failure == nil, x.Resolved:
 		return &api.Diagnosis{}, nil
 	}
 	log := d.lastLinesOf(ctx, x.ID, x.Failure)

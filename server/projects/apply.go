@@ -79,11 +79,24 @@ func (m *Manager) applyService(ctx context.Context, r *control.Report, name clus
 	if err != nil {
 		return res, err
 	}
+	if res.Deployment == "" {
+		if err := p.resolveFailures(ctx, s); err != nil {
+			return res, err
+		}
+	}
 	p.by = p.By(ctx) // the run took time
 	if err = p.finishSetup(s); err == nil && res.Deployment == "" && !s.isJob() {
 		p.awaitReplicas(ctx, name)
 	}
 	return res, err
+}
+
+// resolveFailures is for a service that needs no release. It leaves those whose code does not come from the file.
+func (p *pass) resolveFailures(ctx context.Context, s *service) error {
+	if s.Image == "" && s.Build == nil && s.Archive == nil {
+		return nil
+	}
+	return p.ResolveFailures(ctx, s.plan.App)
 }
 
 // scaleTime limits the wait for new replicas, which also waits for older ones that may never recover.

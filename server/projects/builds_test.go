@@ -86,3 +86,32 @@ func TestAReleaseKeepsAKeyedDigestOfItsBuild(t *testing.T) {
 		}
 	})
 }
+
+func TestARevertedFailureNoLongerAffectsTheStatus(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		for i, step := range []struct {
+			build, command string
+			want           api.AppStatus
+		}{
+			{"ok", "ok", api.AppIsHealthy}, {"fail", "ok", api.AppHasFailedBuild}, {"ok", "ok", api.AppIsHealthy},
+			{"ok", "crash 1", api.AppHasFailedRelease}, {"ok", "ok", api.AppIsHealthy},
+		} {
+			time.Sleep(time.Second)
+			dir := fixture.Dir(t, map[string]string{"Dockerfile": "FROM base", "Procfile": "web: ok", "build": step.build,
+				"compose.yaml": `{name: shop, services: {web: {ports: ["80"], build: ., command: ` + step.command + `}}}`})
+			file, err := compose.Load(t.Context(), compose.Options{Dir: dir, Lookup: func(string) (string, bool) { return "", false }})
+			h.Must(err)
+			plan, _ := h.Plan(file.Project)
+			_, failure := project.Apply(t.Context(), h.Client, file, plan, func(string) func(api.Progress) { return nil })
+			app, err := h.Client.App(t.Context(), "shop-web")
+			h.Must(err)
+			d, err := h.Client.Diagnose(t.Context(), app.Name)
+			h.Must(err)
+			alerts, diagnosed := h.Server.Store.State().OpenFailures(app.Name).Any(), d.Build != "" || d.Deployment != ""
+			if app.Status() != step.want || app.Current != 1 || alerts != (failure != nil) || diagnosed != alerts {
+				t.Errorf("step %d: %s is %s after %v, with alert %t and %+v", i, app.Current, app.Status(), failure, alerts, d)
+			}
+		}
+	})
+}

@@ -154,6 +154,7 @@ func (m *Manager) PrepareProject(ctx context.Context, in api.Project, send func(
 	for i, s := range p.services {
 		if !plan.Services[i].Pending {
 			p.try(s, "", p.finish)
+			p.try(s, "", func(s *service) error { return p.resolveFailures(ctx, s) })
 		}
 	}
 	if p.failure != nil {

@@ -14,3 +14,33 @@ func withoutCauses(c Command) Command {
 	}
 	return c
 }
+
+// ResolveFailures marks the open failures of an app as resolved, because its source asks for the current release
+// again. They stay in its history, but no longer affect its status or its alerts.
+type ResolveFailures struct {
+	By
+	App cluster.AppName
+}
+
+func (c ResolveFailures) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := d.State().App(c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	open := d.State().OpenFailures(c.App)
+	if app.Current == 0 || !open.Any() {
+		return Outcome{}, errUnchanged
+	}
+	for _, found := range open.Builds {
+		b := *found
+		b.Resolved = true
+		d.PutBuild(b)
+	}
+	for _, found := range open.Deployments {
+		x := *found
+		x.Resolved = true
+		d.PutDeployment(x)
+	}
+	c.record(d, cluster.Event{Action: "failure.resolved", App: c.App, Target: app.Current.String()}, app.Current)
+	return Outcome{}, nil
+}

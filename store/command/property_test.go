@@ -248,6 +248,9 @@ func (g *commands) drawBuild() Command {
 	if rapid.Bool().Draw(g.t, "start") {
 		return g.drawResumableBuild()
 	}
+	if rapid.IntRange(0, 3).Draw(g.t, "resolve") == 0 {
+		return ResolveFailures{By: g.by(), App: g.app()}
+	}
 	return FinishBuild{By: g.by(), ID: cluster.BuildID(g.id("b")), State: cluster.BuildState(rapid.IntRange(0, 4).Draw(g.t, "build")), Image: testImage}
 }
 

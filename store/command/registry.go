@@ -165,6 +165,7 @@ const (
 	typeRecordRestorePoint
 	typeAdvanceMove
 	typeRecordProblem
+	typeResolveFailures
 	typesEnd // keep last
 )
 
@@ -350,8 +351,9 @@ var registry = [typesEnd]struct {
 	typeResumeBuild: {ResumeBuild{}, 5, platformOnly},
 	typeCloseBuild:  {CloseBuild{}, 5, platformOnly},
 
-	typeForgetBucket:  {ForgetBucket{}, 6, platformOnly},
-	typeRecordProblem: {RecordProblem{}, 6, platformOnly},
+	typeForgetBucket:    {ForgetBucket{}, 6, platformOnly},
+	typeRecordProblem:   {RecordProblem{}, 6, platformOnly},
+	typeResolveFailures: {ResolveFailures{}, 6, platformOnly},
 }
 
 // commandTypes is the inverse of registry.

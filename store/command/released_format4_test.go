@@ -28,6 +28,9 @@ var addedSinceFormat4 = map[string]string{
 	"cluster.Build.cause":       "it comes from FinishBuild.Cause",
 	"command.FinishBuild.Cause": "Downgrade removes it",
 
+	"cluster.Build.resolved":      "its command needs level 6",
+	"cluster.Deployment.resolved": "its commands need level 6",
+
 	"command.Rollback.SkipReleaseCommand": "it needs level 6",
 	"command.AcceptVolumeLoss.AnyNode":    "it needs level 6",
 	"cluster.Declaration.omit_port":       "a release with it needs level 6",

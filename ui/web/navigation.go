@@ -156,7 +156,7 @@ func deploymentNote(a *api.AppInfo) string {
 		return "building"
 	case a.Build != nil:
 		return "build failed"
-	case a.Last != nil && a.Last.State == cluster.DeploymentFailed:
+	case a.Last != nil && a.Last.State == cluster.DeploymentFailed && !a.Last.Resolved:
 		return a.Last.Release.String() + " failed"
 	case a.Current != 0:
 		return a.Current.String()

@@ -96,3 +96,14 @@ func TestDeliveryOfUnwatchedFilesKeepsARollback(t *testing.T) {
 	}
 	f.awaitCommit(f.push(forgetest.Files{"app": "fixed"}), cluster.CommitDeployed)
 }
+
+func TestASkippedRevertResolvesAFailedBuild(t *testing.T) {
+	t.Parallel()
+	f := followSource(servertest.NewHost(t))
+	f.awaitCommit(f.push(forgetest.Files{"paas.toml": "[build]\nwatch = ['build']\n", "build": "ok"}), cluster.CommitDeployed)
+	f.awaitCommit(f.push(forgetest.Files{"build": "fail"}), cluster.CommitFailed)
+	f.awaitCommit(f.push(forgetest.Files{"build": "ok"}), cluster.CommitSkipped)
+	if app, err := f.Client.App(t.Context(), "shop"); err != nil || app.Status() != api.AppIsHealthy {
+		t.Errorf("%+v, %v", app, err)
+	}
+}

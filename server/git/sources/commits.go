@@ -73,6 +73,11 @@ func (f *follower) handleForApp(ctx context.Context, o *owner, remote *Remote, r
 	if err != nil {
 		return f.fail(ctx, attempted(c, app), err)
 	}
+	if !changed && base == serving { // the commit may revert one that failed
+		if err := f.ResolveFailures(ctx, app.Name); err != nil {
+			return err
+		}
+	}
 	if !changed {
 		return f.record(ctx, c, cluster.CommitSkipped, remote.unchangedReason(ctx, base, commit))
 	}

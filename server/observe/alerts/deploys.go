@@ -29,26 +29,14 @@ func deploySample(st *cluster.State, app *cluster.App) (set metric.SampleSet, ok
 	return set, true
 }
 
-// deployFailed reports whether a build or a deployment has failed since the last successful deployment.
+// deployFailed reports whether a change that is still wanted has failed since the last successful deployment.
 func deployFailed(st *cluster.State, app cluster.AppName) bool {
-	var succeeded time.Time
-	failed := false
-	for d := range st.Deployments(app) {
-		switch d.State {
-		case cluster.DeploymentSucceeded:
-			succeeded, failed = d.FinishedAt, false
-		case cluster.DeploymentFailed:
-			failed = true
-		}
-	}
+	open := st.OpenFailures(app)
 	if a, err := st.App(app); err == nil && a.Source != nil && a.Source.Last != nil {
 		last := a.Source.Last // it may have failed before its build
-		failed = failed || last.State == cluster.CommitFailed && last.Build == "" && !last.At.Before(succeeded)
+		return open.Any() || last.State == cluster.CommitFailed && last.Build == "" && !last.At.Before(open.Since)
 	}
-	for b := range st.Builds(app) {
-		failed = failed || b.State == cluster.BuildFailed && !b.FinishedAt.Before(succeeded)
-	}
-	return failed
+	return open.Any()
 }
 
 // pendingDeploys returns the oldest successful deployments that t has yet to receive.
