@@ -43,25 +43,26 @@ type AppStatus string
 
 // The statuses. If several apply, the first one wins.
 const (
-	AppIsDestroying      AppStatus = "destroying"
-	AppIsInMaintenance   AppStatus = "maintenance"
-	AppIsFailingWrites   AppStatus = "writes-failing"
-	AppIsNotResponding   AppStatus = "not-responding"
-	AppIsFailingRequests AppStatus = "requests-failing"
-	AppIsInCanary        AppStatus = "canary"
-	AppIsRollingOut      AppStatus = "rolling-out"
-	AppIsBuilding        AppStatus = "building"
-	AppHasFailedBuild    AppStatus = "build-failed"
-	AppHasFailedRelease  AppStatus = "release-failed"
-	AppHasNoRelease      AppStatus = "no-release"
-	AppIsStarting        AppStatus = "starting"
-	AppLacksReplicas     AppStatus = "replicas-missing"
-	AppIsAsleep          AppStatus = "asleep"
-	AppIsStopped         AppStatus = "stopped"
-	AppHasCompleted      AppStatus = "completed"
-	AppHasOnlyJobs       AppStatus = "job"
-	AppIsScaledToZero    AppStatus = "scaled-to-zero"
-	AppIsHealthy         AppStatus = "healthy"
+	AppIsDestroying       AppStatus = "destroying"
+	AppIsInMaintenance    AppStatus = "maintenance"
+	AppIsFailingWrites    AppStatus = "writes-failing"
+	AppIsNotResponding    AppStatus = "not-responding"
+	AppIsFailingRequests  AppStatus = "requests-failing"
+	AppIsInCanary         AppStatus = "canary"
+	AppIsRollingOut       AppStatus = "rolling-out"
+	AppIsBuilding         AppStatus = "building"
+	AppHasFailedBuild     AppStatus = "build-failed"
+	AppHasFailedRelease   AppStatus = "release-failed"
+	AppHasNoRelease       AppStatus = "no-release"
+	AppIsStarting         AppStatus = "starting"
+	AppLacksReplicas      AppStatus = "replicas-missing"
+	AppFailedFirstRequest AppStatus = "first-request-failed"
+	AppIsAsleep           AppStatus = "asleep"
+	AppIsStopped          AppStatus = "stopped"
+	AppHasCompleted       AppStatus = "completed"
+	AppHasOnlyJobs        AppStatus = "job"
+	AppIsScaledToZero     AppStatus = "scaled-to-zero"
+	AppIsHealthy          AppStatus = "healthy"
 )
 
 // FailingShare is the ErrorShare from which an app's requests count as failing.
@@ -102,6 +103,8 @@ func (a *AppInfo) Status() AppStatus {
 		return AppIsStarting
 	case a.Healthy < a.Wanted:
 		return AppLacksReplicas
+	case a.Wanted > 0 && a.Last.HasOpenProblem():
+		return AppFailedFirstRequest
 	case a.Asleep():
 		return AppIsAsleep
 	case a.Wanted == 0 && len(a.Stopped) > 0:
@@ -154,7 +157,7 @@ func (s AppStatus) Health() AppHealth {
 	switch s {
 	case AppIsFailingWrites, AppIsNotResponding, AppIsFailingRequests:
 		return AppFailing
-	case AppIsInMaintenance, AppHasFailedBuild, AppHasFailedRelease, AppLacksReplicas:
+	case AppIsInMaintenance, AppHasFailedBuild, AppHasFailedRelease, AppLacksReplicas, AppFailedFirstRequest:
 		return AppDegraded
 	case AppIsDestroying, AppIsInCanary, AppIsRollingOut, AppIsBuilding, AppIsStarting:
 		return AppChanging

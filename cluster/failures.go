@@ -30,3 +30,6 @@ func (s *State) OpenFailures(app AppName) (f Failures) {
 	}
 	return f
 }
+
+// HasOpenProblem reports whether x has failed its first request, and no later requests have succeeded. x may be nil.
+func (x *Deployment) HasOpenProblem() bool { return x != nil && x.Problem != "" && !x.Resolved }

@@ -166,6 +166,10 @@ func printDeployment(in *command.Invocation, app *api.AppInfo, list *api.Process
 // printFailure prints why the newest release does not serve, and how to retry it.
 func printFailure(in *command.Invocation, app *api.AppInfo) {
 	x := app.Last
+	if app.Deployment == nil && x.HasOpenProblem() {
+		in.Out.Warnf("%s (%s)", x.Release.ResultText(format.OneLine(x.Problem)), display.Ago(x.FinishedAt))
+		in.Out.Next("paas logs -a " + string(app.Name))
+	}
 	if app.Deployment != nil || x == nil || x.State != cluster.DeploymentFailed || x.Release < app.Current || x.Resolved {
 		return
 	}

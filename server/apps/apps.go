@@ -182,12 +182,7 @@ func (s *appService) info(st *cluster.State, app *cluster.App, errorShare float6
 
 // statusOf returns the fields of an AppInfo that follow from the app's releases, builds, deployments and replicas.
 func statusOf(st *cluster.State, app *cluster.App) *api.AppInfo {
-	in := &api.AppInfo{App: *app, Deployment: st.ActiveDeployment(app.Name)}
-	for d := range st.Deployments(app.Name) {
-		if d.State.Ended() {
-			in.Last = d
-		}
-	}
+	in := &api.AppInfo{App: *app, Deployment: st.ActiveDeployment(app.Name), Last: lastDeployment(st, app.Name)}
 	in.Build = openBuild(st, app)
 	for a := range st.ReplicasOf(app.Name) {
 		switch {

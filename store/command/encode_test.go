@@ -49,6 +49,7 @@ func everyCommand() []Command {
 		MovePair{By: by(1), App: "db", Version: 1, Phase: cluster.PairAlone}, BeginUpgrade{By: by(1), App: "db", New: "next"}, MoveUpgrade{By: by(1), App: "db", Switch: true},
 		ForgetBucket{By: by(1), URL: "u"},
 		ResolveFailures{By: by(1), App: "blog"},
+		ResolveProblem{By: by(1), Deployment: "d-1"},
 		RecordProblem{By: by(1), Deployment: "d-1", Problem: "web.1 crashed on GET /"},
 		SetBackupKey{By: by(1), Key: sealed("k")}, SetBucket{By: by(1), Bucket: &cluster.Bucket{URL: "u"}, Secret: sealed("s")}, KeepArchive{By: by(1), ID: "i", Scheduled: true},
 		PruneReleases{By: by(1), Keep: 2}, AdoptPort{By: by(1), Deployment: "d-1", Port: 3000},
@@ -163,7 +164,8 @@ func TestEveryCommandTypeIsKnownAndRoundTrips(t *testing.T) {
 
 // The numbers are in logs on disks: this test fails when one changes.
 func TestCommandNumbersAreForEver(t *testing.T) {
-	for i, c := range []Command{CloseBuild{}, ForgetBucket{}, RecordRestorePoint{}, AdvanceMove{}, RecordProblem{}, ResolveFailures{}} {
+	for i, c := range []Command{CloseBuild{}, ForgetBucket{}, RecordRestorePoint{}, AdvanceMove{}, RecordProblem{},
+		ResolveFailures{}, ResolveProblem{}} {
 		if want := typeCloseBuild + commandType(i); typeOf(c) != want { // the released data pins the earlier ones
 			t.Errorf("%T has number %d, want %d: add new commands at the end", c, typeOf(c), want)
 		}

@@ -78,6 +78,7 @@ var sentences = map[string]wordings{
 		4: "%s crashed after going live: %s; rolled back to %s"},
 	"deployment.succeeded": {0: "%s serves", 4: "%s is live"},
 	"failure.resolved":     {0: "the change that failed was reverted; %s is up to date"},
+	"request.recovered":    {0: "%s now serves requests without errors"},
 	"request.failed":       {0: "%s is deployed, but %s"},
 	"dns_account.removed":  {0: "no records are written at %s any more", 4: "DNS account at %s removed"},
 	"dns_account.set": {0: "one certificate for all names of apps is ordered through %s",

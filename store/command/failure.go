@@ -44,3 +44,24 @@ func (c ResolveFailures) apply(d *cluster.Draft) (Outcome, error) {
 	c.record(d, cluster.Event{Action: "failure.resolved", App: c.App, Target: app.Current.String()}, app.Current)
 	return Outcome{}, nil
 }
+
+// ResolveProblem marks the Problem of a deployment as resolved.
+type ResolveProblem struct {
+	By
+	Deployment cluster.DeploymentID
+}
+
+func (c ResolveProblem) apply(d *cluster.Draft) (Outcome, error) {
+	found, err := d.State().Deployment(c.Deployment)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if !found.HasOpenProblem() {
+		return Outcome{}, errUnchanged
+	}
+	x := *found
+	x.Resolved = true
+	d.PutDeployment(x)
+	c.record(d, cluster.Event{Action: "request.recovered", App: x.App, Target: x.Release.String()}, x.Release)
+	return Outcome{}, nil
+}

@@ -166,6 +166,7 @@ const (
 	typeAdvanceMove
 	typeRecordProblem
 	typeResolveFailures
+	typeResolveProblem
 	typesEnd // keep last
 )
 
@@ -354,6 +355,7 @@ var registry = [typesEnd]struct {
 	typeForgetBucket:    {ForgetBucket{}, 6, platformOnly},
 	typeRecordProblem:   {RecordProblem{}, 6, platformOnly},
 	typeResolveFailures: {ResolveFailures{}, 6, platformOnly},
+	typeResolveProblem:  {ResolveProblem{}, 6, platformOnly},
 }
 
 // commandTypes is the inverse of registry.

@@ -102,6 +102,8 @@ func Of(a *api.AppInfo) Summary {
 		s.Sentence, s.Since = BuildFailure(a), a.Build.FinishedAt
 	case api.AppHasFailedRelease:
 		s.Sentence, s.Since = Failure(a), a.Last.FinishedAt
+	case api.AppFailedFirstRequest:
+		s.Sentence, s.Since = a.Last.Release.ResultText(a.Last.Problem)+". Its logs show the error.", a.Last.FinishedAt
 	case api.AppIsStarting:
 		s.Sentence = fmt.Sprintf("%d of its %s are healthy; the others are starting.", a.Healthy, replicas)
 	case api.AppLacksReplicas:

@@ -32,6 +32,9 @@ func TestFirstRequestWarnsOfABrokenApp(t *testing.T) {
 			if x, err := h.Server.Store.State().Deployment(res.Deployment); err != nil || x.Problem != res.Problem {
 				t.Errorf("the stored deployment is %+v, %v; want the problem %q", x, err, res.Problem)
 			}
+			if app, err := h.Client.App(t.Context(), "blog"); err != nil || (app.Status() == api.AppIsHealthy) != (want == "") {
+				t.Errorf("the app is %+v, %v", app, err)
+			}
 			if took := time.Since(began); took > 4*time.Second || how == "200" && took > time.Second {
 				t.Errorf("the deployment took %s", took)
 			}
