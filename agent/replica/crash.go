@@ -1,8 +1,9 @@
 package replica
 
 import (
-	"strings"
 	"time"
+
+	"paas/cluster"
 )
 
 // crashShownFor is how long a recovered replica reports its last crash.
@@ -10,24 +11,21 @@ const crashShownFor = time.Hour
 
 // crash is an exit that the replica itself caused. The zero value is none.
 type crash struct {
-	why string
-	at  time.Time
+	reason string
+	at     time.Time
 }
-
-// crashPrefix begins the reason of a healthy replica that crashed before.
-const crashPrefix = "crashed before: "
 
 // note returns the reason for a replica that has recovered from c, or "" after crashShownFor.
 func (c crash) note(now time.Time) string {
-	if c.why == "" || now.Sub(c.at) >= crashShownFor {
+	if c.reason == "" || now.Sub(c.at) >= crashShownFor {
 		return ""
 	}
-	return crashPrefix + c.why
+	return c.reason
 }
 
 // expiry returns a timer that fires when a healthy replica stops reporting c.
 func (c crash) expiry(p phase) *time.Timer {
-	if c.why != "" && p == phaseHealthy {
+	if c.reason != "" && p == phaseHealthy {
 		return time.NewTimer(time.Until(c.at.Add(crashShownFor)))
 	}
 	t := time.NewTimer(time.Hour)
@@ -35,12 +33,11 @@ func (c crash) expiry(p phase) *time.Timer {
 	return t
 }
 
-// parseCrash recovers a crash from a reason after the agent has restarted. The running container started right after
-// the crash.
-func parseCrash(reason string, started time.Time) crash {
-	why, ok := strings.CutPrefix(reason, crashPrefix)
-	if !ok {
+// lastCrash recovers a crash after the agent has restarted. A healthy replica has no other reason, and its container
+// started right after the crash.
+func lastCrash(o cluster.Observation) crash {
+	if o.State != cluster.AllocationHealthy {
 		return crash{}
 	}
-	return crash{why: why, at: started}
+	return crash{reason: o.Reason, at: o.StartedAt}
 }

@@ -326,7 +326,7 @@ func (r *replica) exitedAs(ctx context.Context, c engine.Container) (happening, 
 		r.obs.Reason += ", while paas or Docker was down"
 	}
 	if !r.outside {
-		r.crash = crash{why: r.obs.Reason, at: c.FinishedAt}
+		r.crash = crash{reason: "crashed before: " + r.obs.Reason, at: c.FinishedAt}
 	}
 	if r.outside || r.served || r.phase == phasePending || r.assignment().Process.Container.RestartPolicy().Restarts(c.ExitCode) {
 		return r.ended(), r.tail(ctx, c.ID)

@@ -109,7 +109,7 @@ func newReplica(s *shared, want mesh.Assignment, found string) *replica {
 	}
 	if last, ok := s.board.Get(want.ID); ok {
 		r.obs = last.Observation
-		r.crash = parseCrash(r.obs.Reason, r.obs.StartedAt)
+		r.crash = lastCrash(r.obs)
 	}
 	r.update(want)
 	return r

@@ -135,6 +135,11 @@ func WriteProblem(w http.ResponseWriter, err error, requestID string) {
 	_ = json.NewEncoder(w).Encode(p) // the client is gone: nothing to do about it
 }
 
+// FailedRequest is the ID of the request that an error came from. A client's errors wrap it.
+type FailedRequest string
+
+func (id FailedRequest) Error() string { return "request " + string(id) }
+
 // decodeProblem rebuilds the error that a server answered with. body may be
 // anything: proxies answer too.
 func decodeProblem(status int, body []byte) *cluster.Error {
@@ -151,7 +156,7 @@ func decodeProblem(status int, body []byte) *cluster.Error {
 		e = e.Because("a server may be older than this CLI").WithFix("see which servers to upgrade", "paas nodes")
 	}
 	if p.RequestID != "" {
-		e.Err = fmt.Errorf("request %s", p.RequestID)
+		e.Err = FailedRequest(p.RequestID)
 	}
 	return e
 }
@@ -237,7 +242,7 @@ func invalidRequest(registry huma.Registry, hc huma.Context, m *huma.ErrorModel)
 func complaint(registry huma.Registry, op *huma.Operation, d *huma.ErrorDetail) string {
 	where := printable(d.Location)
 	switch {
-	case d.Message == "unexpected property": // the CLI matches "is not known" to detect an older server
+	case d.Message == "unexpected property": // released clients match "is not known" to detect an older server
 		return where + " is not known" + didYouMean(registry, op, d.Location)
 	case d.Message == "unknown query parameter":
 		return where + " is not known"

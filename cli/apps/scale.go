@@ -58,9 +58,9 @@ func noQuantity(word string, rest []string) error {
 	case isNumber(word):
 		return cluster.Invalid("scale", "missing process type").WithHint("specify one: paas scale web=" + word)
 	case word == "count" || word == "memory" || word == "vm" || word == "show":
-		return cluster.Invalid("scale", "paas scale has no command %q", word).WithHint("did you mean: " + flyScale(word, cmp.Or(rest...)))
+		return cluster.Invalid("scale", "paas scale has no command %q", word).WithFix("did you mean", "%s", flyScale(word, cmp.Or(rest...)))
 	case typed && len(rest) > 0 && isNumber(rest[0]):
-		hint = "did you mean: paas scale " + word + "=" + rest[0]
+		return cluster.Invalid("scale", "missing number of replicas for %s", word).WithFix("did you mean", "paas scale %s=%s", word, rest[0])
 	case typed && len(rest) > 0 && scaleRE().MatchString(rest[0]) && cluster.AppName(word).Validate() == nil:
 		hint += "\nto select an app, use: -a " + word
 	case !typed:
@@ -93,15 +93,17 @@ func flyScale(sub, value string) string {
 // withSelectors repeats the user's app and cluster after a suggested command, which would otherwise scale the default app.
 func withSelectors(in *command.Invocation, err error) error {
 	e := display.AsError(err)
-	if !strings.HasPrefix(e.Hint, "did you mean: ") || strings.Contains(e.Hint, " -a ") {
+	fixes := e.AllFixes()
+	if e.Code != "scale" || len(fixes) != 1 || fixes[0].Command == "" {
 		return err
 	}
+	fix := fixes[0]
 	for _, flag := range []string{"context", "app", "remote"} {
 		if value := in.String(flag); value != "" {
-			e = e.WithHint(e.Hint + " -" + flag[:1] + " " + value)
+			fix.Command += " -" + flag[:1] + " " + value
 		}
 	}
-	return e
+	return e.WithFixes(fix)
 }
 
 func scale(ctx context.Context, in *command.Invocation) error {

@@ -168,7 +168,7 @@ func (in *Invocation) Explain(t *Target, err error) error {
 		return err
 	case e.Code == "unreachable" && t.Data != "":
 		return e.WithHint("is the server running? start it with: paas up --detach" + DataFlag(in, t.Data))
-	case e.Kind == cluster.KindUnauthenticated && strings.HasSuffix(strings.TrimSuffix(e.Hint, " URL"), "paas login"):
+	case e.Kind == cluster.KindUnauthenticated && e.Code == "token" && e.Hint != "":
 		return e.WithHint(in.loginHint(t))
 	case e.Code == "tls_pin":
 		return e.WithHint("if the cluster was reinstalled, log in again: paas login " + t.Server +

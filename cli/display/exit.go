@@ -201,10 +201,8 @@ func Problem(e *cluster.Error) *rest.Problem {
 	p := &rest.Problem{Type: "about:blank", Status: rest.StatusOf(e.Kind), Kind: e.Kind.String(), Code: e.Code,
 		Message: e.Message, Reason: e.Reason, Hint: e.Hint, Fixes: e.Fixes}
 	p.Title = http.StatusText(p.Status)
-	if e.Err != nil {
-		if id, ok := strings.CutPrefix(e.Err.Error(), "request "); ok {
-			p.RequestID = id
-		}
+	if id, ok := errors.AsType[rest.FailedRequest](e.Err); ok {
+		p.RequestID = string(id)
 	}
 	return p
 }

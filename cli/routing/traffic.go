@@ -3,7 +3,6 @@ package routing
 import (
 	"cmp"
 	"context"
-	"errors"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -217,7 +216,7 @@ func unsetTraffic(ctx context.Context, in *command.Invocation) error {
 
 func changeTraffic(ctx context.Context, in *command.Invocation, change api.ChangeTraffic) error {
 	now, err := in.Client.ChangeTraffic(ctx, in.App, change)
-	if e, ok := errors.AsType[*cluster.Error](err); ok && strings.Contains(e.Reason, "cache_all is not known") {
+	if cluster.HasCode(err, "cache_all") {
 		change.CacheAll = nil // that is the default of servers without that field
 		now, err = in.Client.ChangeTraffic(ctx, in.App, change)
 	}

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -72,7 +73,7 @@ func CheckProcessType(st *cluster.State, app *cluster.App, t cluster.ProcessType
 	if app.Service != nil {
 		return e.Because("it is a %s database", app.Service.Kind).WithFix("see the available settings", "paas databases --help")
 	}
-	return e.WithHint(AddTypeHint)
+	return e.WithHint("add it to the Procfile and deploy").Wrap(ErrNewProcessType)
 }
 
 // ReplicaStatus returns the status of an allocation for progress reports.
@@ -104,5 +105,5 @@ func (p *Plane) CurrentName(name cluster.AppName) cluster.AppName {
 	return p.Store.State().CurrentName(name)
 }
 
-// AddTypeHint is the hint after the name of a process type that resembles none of the app's.
-const AddTypeHint = "add it to the Procfile and deploy"
+// ErrNewProcessType is wrapped by the error for a process type that resembles none of the app's.
+var ErrNewProcessType = errors.New("new process type")

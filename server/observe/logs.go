@@ -88,7 +88,7 @@ func known(st *cluster.State, app *cluster.App, in mesh.LogsRequest) error {
 	if t != "" && t != cluster.ProcessRelease && !here {
 		if err := control.CheckProcessType(st, app, t); err != nil {
 			var e *cluster.Error
-			if errors.As(err, &e) && e.Code == "process_type" && e.Kind == cluster.KindNotFound && e.Hint == control.AddTypeHint {
+			if errors.As(err, &e) && errors.Is(err, control.ErrNewProcessType) {
 				return e.WithFix("list the replicas", "paas ps -a %s", app.Name)
 			}
 			return err

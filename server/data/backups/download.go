@@ -27,7 +27,7 @@ func (m *Manager) DownloadBackup(
 		return err
 	}
 	backup, err := m.backupToDownload(ctx, app, volume, in)
-	if e, ok := errors.AsType[*cluster.Error](err); ok && e.Message == NotRestored {
+	if e, ok := errors.AsType[*cluster.Error](err); ok && e.Code == "data_backup" && e.Kind == cluster.KindNotFound {
 		return cluster.Errorf(e.Kind, e.Code, notDownloaded).Because("%s", e.Reason).
 			WithFix("list the backups", "paas volumes backups -a %s", app)
 	}
