@@ -107,13 +107,12 @@ type Observation struct {
 	// Reason is one line for people about State: "exited with code 1 after 0.8s",
 	// "GET /healthz answered 503". A healthy one says why it last crashed, for an hour.
 	Reason string `json:"reason,omitempty"`
+	// Symptom has the facts of Reason that decisions depend on.
+	Symptom Symptom `json:"symptom,omitzero"`
 	// Result and Duration are set for a run that has ended. A replica has a Result once it has finished.
 	Result   RunStatus     `json:"result,omitempty"`
 	Duration time.Duration `json:"duration_ns,omitempty"`
 }
-
-// LacksCheckProgram begins the Reason of a replica whose health check can never pass.
-const LacksCheckProgram = "lacks the program that its health check runs"
 
 // Bad reports whether what o saw cannot serve and is not on its way to: a check
 // that fails, an exit.

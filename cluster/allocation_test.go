@@ -56,20 +56,17 @@ func TestAheadNamesActorAndCancelCommand(t *testing.T) {
 }
 
 func TestWrongPortAdvice(t *testing.T) {
-	for reason, want := range map[string]string{
-		NotListening(8080, time.Minute, []string{"localhost:8080"}):         "listen on 0.0.0.0:$PORT, not on localhost",
-		NotListening(8080, time.Minute, []string{"3000", "localhost:8080"}): "listen on 0.0.0.0:$PORT, not on localhost",
-		NotListening(8080, time.Minute,
-			[]string{"3000"}): "listen on $PORT, which is 8080, or set in paas.toml: [process.web] port = 3000",
-		NotListening(8080, time.Minute, []string{"3000", "9000"}): "listen on 0.0.0.0:$PORT ($PORT is 8080)",
-		NotListeningYet(8080, []string{"3000"}):                   "listen on $PORT, which is 8080, or set in paas.toml: [process.web] port = 3000",
-		NotListeningYet(8080, []string{"localhost:8080"}):         "listen on 0.0.0.0:$PORT, not on localhost",
-		NotListening(80, time.Minute, []string{"localhost:8080"}): "listen on 0.0.0.0:$PORT ($PORT is 80)",
-		NotListening(8080, time.Minute, nil):                      "listen on 0.0.0.0:$PORT",
-		"exited with code 1 after 0.2s":                           "",
+	for s, want := range map[Symptom]string{
+		PortSymptom(8080, "localhost:8080"):         "listen on 0.0.0.0:$PORT, not on localhost",
+		PortSymptom(8080, "3000", "localhost:8080"): "listen on 0.0.0.0:$PORT, not on localhost",
+		PortSymptom(8080, "3000"):                   "listen on $PORT, which is 8080, or set in paas.toml: [process.web] port = 3000",
+		PortSymptom(8080, "3000", "9000"):           "listen on 0.0.0.0:$PORT ($PORT is 8080)",
+		PortSymptom(80, "localhost:8080"):           "listen on 0.0.0.0:$PORT ($PORT is 80)",
+		PortSymptom(8080):                           "listen on 0.0.0.0:$PORT",
+		{}:                                          "",
 	} {
-		if got := ListeningAdvice("web.1 on vm " + reason); got != want {
-			t.Errorf("%s: %q, want %q", reason, got, want)
+		if got := s.PortAdvice(); got != want {
+			t.Errorf("%+v: %q, want %q", s, got, want)
 		}
 	}
 }
@@ -82,12 +79,12 @@ func TestAdviceForAServiceNamesTheKeysOfComposeFiles(t *testing.T) {
 		"localhost:80 9000": "0.0.0.0:80, not on localhost",
 		"53/udp":            "{port: 53, check: {kind: udp}}",
 	} {
-		reason := ServiceNotListeningYet(80, strings.Fields(listening))
-		if got := ServiceListeningAdvice(reason); !strings.Contains(got, want) || strings.Contains(reason, "$PORT") {
-			t.Errorf("%s: %s", reason, got)
+		s := PortSymptom(80, strings.Fields(listening)...)
+		if got := s.ServicePortAdvice(); !strings.Contains(got, want) || strings.Contains(got, "$PORT") {
+			t.Errorf("%s: %s", listening, got)
 		}
 	}
-	if got := ServiceListeningAdvice("exited with code 1"); got != "" {
+	if got := (Symptom{}).ServicePortAdvice(); got != "" {
 		t.Error(got)
 	}
 }

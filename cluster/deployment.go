@@ -80,6 +80,7 @@ type Failure struct {
 	Instance   string       `json:"instance,omitempty"` // "web.3"
 	Node       NodeID       `json:"node,omitempty"`
 	ExitCode   int          `json:"exit_code,omitempty"`
+	Symptom    Symptom      `json:"symptom,omitzero"`
 }
 
 // CanServeAgain reports whether app's current release is healthy enough to serve again if the next release fails its

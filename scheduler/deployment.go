@@ -66,7 +66,7 @@ func (p *pass) convict(v *appView) bool {
 // does not apply if the same check has worked with the same image, or if the user has asked for a long boot.
 func (p *pass) cannotPassCheck(v *appView, r *replica) bool {
 	check := v.target.Processes[r.a.Type].Check
-	if !strings.HasPrefix(r.a.Observed.Reason, cluster.LacksCheckProgram) || check.Boot > cluster.ServiceBootLimit {
+	if !r.a.Observed.Symptom.LacksCheckProgram || check.Boot > cluster.ServiceBootLimit {
 		return false
 	}
 	was, err := p.state.Release(v.app.Name, v.app.Current)
@@ -123,6 +123,7 @@ func (p *pass) failure(r *replica, code string) *cluster.Failure {
 	return &cluster.Failure{
 		Code: code, Message: fmt.Sprintf("%s on %s %s", r.a.Instance(), p.world.nodeName(r.a.Node), why),
 		Allocation: r.a.ID, Instance: r.a.Instance(), Node: r.a.Node, ExitCode: r.a.Observed.ExitCode,
+		Symptom: r.a.Observed.Symptom,
 	}
 }
 
@@ -271,6 +272,7 @@ func (p *pass) notReady(r *replica) *cluster.Failure {
 	}
 	return &cluster.Failure{
 		Code: codeDeadline, Allocation: r.a.ID, Instance: r.a.Instance(), Node: r.a.Node, ExitCode: r.a.Observed.ExitCode,
+		Symptom: r.a.Observed.Symptom,
 		Message: fmt.Sprintf("%s on %s was not ready in time: %s", r.a.Instance(), p.world.nodeName(r.a.Node), why),
 	}
 }

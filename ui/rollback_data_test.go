@@ -18,7 +18,7 @@ type noDefaultDatabase struct{ apitest.Fake }
 
 func (f *noDefaultDatabase) Preview(ctx context.Context, app cluster.AppName, in api.PreviewRequest) (*api.Preview, error) {
 	if len(in.DataRollback.Databases) == 0 {
-		return nil, cluster.Conflict("data_rollback", "nothing was rolled back").WithHint("name one with --database")
+		return nil, cluster.Conflict("data_rollback", "nothing was rolled back").WithFlags("name one", "database=NAME")
 	}
 	return f.Fake.Preview(ctx, app, in)
 }

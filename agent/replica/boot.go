@@ -37,7 +37,7 @@ func portOf(address string) int {
 // reportBoot publishes why a booting replica is not healthy yet. If the replica listens on another port that its image
 // exposes, checks and requests switch to that port.
 func (r *replica) reportBoot(ctx context.Context, c cluster.Check, last error) {
-	reason := last.Error()
+	reason, symptom := last.Error(), checkSymptom(last)
 	var answer *statusError
 	if listening := r.listeningFor(c); c.NeedsPort() && !errors.As(last, &answer) && !r.onPort(listening) {
 		if port := r.exposed(ctx, listening); port != 0 {
@@ -46,13 +46,14 @@ func (r *replica) reportBoot(ctx context.Context, c cluster.Check, last error) {
 			wait.Notify(r.poke) // to update its address
 			return
 		}
-		reason = cluster.NotListeningYet(r.port(), listening)
+		symptom = cluster.PortSymptom(r.port(), listening...)
+		reason = symptom.NotListeningYet(symptom.PortAdvice())
 		if r.assignment().Process.Container != nil {
-			reason = cluster.ServiceNotListeningYet(r.port(), listening)
+			reason = symptom.NotListeningYet(symptom.ServicePortAdvice())
 		}
 	}
-	if reason != r.obs.Reason {
-		r.obs.Reason = reason
+	if reason != r.obs.Reason || symptom != r.obs.Symptom {
+		r.obs.Reason, r.obs.Symptom = reason, symptom
 		r.publish(nil)
 	}
 }

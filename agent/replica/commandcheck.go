@@ -85,7 +85,7 @@ func (c *commandCheck) exec(ctx context.Context, container string) error {
 	case err == nil:
 		err = fmt.Errorf("its health check exited with code %d%s", code, c.excerpt(string(output)))
 		if lacksProgram(string(output), c.command, c.r.assignment().Process.Command) {
-			return fmt.Errorf("%s: %w", cluster.LacksCheckProgram, err)
+			return fmt.Errorf("%w: %w", errLacksProgram, err)
 		}
 		return err
 	}
@@ -122,4 +122,11 @@ type headWriter []byte
 func (w *headWriter) Write(p []byte) (int, error) {
 	*w = append(*w, p[:min(len(p), checkOutputBytes-len(*w))]...)
 	return len(p), nil
+}
+
+var errLacksProgram = errors.New("lacks the program that its health check runs")
+
+// checkSymptom returns what the error of a health check shows.
+func checkSymptom(err error) cluster.Symptom {
+	return cluster.Symptom{LacksCheckProgram: errors.Is(err, errLacksProgram)}
 }

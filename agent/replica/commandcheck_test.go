@@ -135,3 +135,17 @@ func TestAGuestOfTheSameTypeOutlivesARestartOfTheOwner(t *testing.T) {
 		}
 	})
 }
+
+func TestAMissingCheckProgramIsASymptomUntilTheCheckPasses(t *testing.T) {
+	inBubble(t, func(n *node) {
+		e := n.beginChecked(cluster.Check{Kind: cluster.CheckCommand, Command: []string{"curl", "/bin/sh: curl: not found"}}, 127)
+		defer func() { n.stop() }()
+		for _, want := range []bool{true, false} {
+			time.Sleep(20 * time.Second)
+			if o := n.last().Observation; o.Symptom.LacksCheckProgram != want {
+				t.Errorf("%+v", o)
+			}
+			e.code.Store(0)
+		}
+	})
+}

@@ -108,7 +108,7 @@ func (r *replica) attend(live context.Context) (happening, []string) {
 			r.obs.Reason = ""
 			r.publish(nil)
 		case <-limit.C:
-			r.obs.Reason = r.bootReason(check, last)
+			r.obs.Reason, r.obs.Symptom = r.bootReason(check, last)
 			return bootLimit, r.tail(live, r.obs.ContainerID)
 		}
 	}
@@ -229,7 +229,7 @@ func (r *replica) judge(c cluster.Check, err error) happening {
 	r.failures++
 	switch {
 	case r.phase == phaseHealthy && r.failures >= streak:
-		r.obs.Reason = err.Error()
+		r.obs.Reason, r.obs.Symptom = err.Error(), checkSymptom(err)
 		return checkFailing
 	case r.phase == phaseUnhealthy && r.failures >= 2*streak && !r.obs.Ailing:
 		r.obs.Reason = fmt.Sprintf("%s, %d times in a row; will be replaced", err, r.failures)
@@ -253,6 +253,7 @@ func (r *replica) look(ctx context.Context) (happening, []string) {
 	case errors.Is(err, engine.ErrNoContainer):
 		r.outside = true
 		r.obs.ExitCode, r.obs.OOM, r.obs.Reason = 0, false, "its container was removed outside paas"
+		r.obs.Symptom = cluster.Symptom{}
 		return r.ended(), nil
 	case err != nil:
 		return nothing, nil // the watcher or the slow poll asks again
@@ -268,17 +269,18 @@ func (r *replica) look(ctx context.Context) (happening, []string) {
 }
 
 // bootReason explains why a replica did not get healthy in time.
-func (r *replica) bootReason(c cluster.Check, last error) string {
+func (r *replica) bootReason(c cluster.Check, last error) (string, cluster.Symptom) {
 	limit := cmp.Or(c.Boot, cluster.DefaultBootLimit)
 	if answer, ok := errors.AsType[*statusError](last); ok {
-		return fmt.Sprintf("%s for %gs", answer, limit.Seconds())
+		return fmt.Sprintf("%s for %gs", answer, limit.Seconds()), cluster.Symptom{}
 	}
 	listening := r.listeningFor(c)
 	if c.Kind == cluster.CheckCommand && last == nil {
 		last = errors.New("its health check command did not finish")
 	}
 	if last != nil && (c.Kind == cluster.CheckCommand || r.onPort(listening)) {
-		return fmt.Sprintf("was not healthy within %gs: %s", limit.Seconds(), last)
+		return fmt.Sprintf("was not healthy within %gs: %s", limit.Seconds(), last), checkSymptom(last)
 	}
-	return cluster.NotListening(r.port(), limit, listening)
+	symptom := cluster.PortSymptom(r.port(), listening...)
+	return symptom.NotListening(limit), symptom
 }

@@ -10,6 +10,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/agent/logs"
+	"paas/cluster"
 	"paas/cluster/format"
 	"paas/internal/wait"
 )
@@ -188,7 +189,7 @@ func (r *replica) refused(c engine.Container, err error) happening {
 		}
 	}
 	r.outside = false
-	r.obs.Reason, r.obs.ExitCode, r.obs.OOM = reason, c.ExitCode, false
+	r.obs.Reason, r.obs.ExitCode, r.obs.OOM, r.obs.Symptom = reason, c.ExitCode, false, cluster.Symptom{}
 	return exited
 }
 
@@ -310,7 +311,7 @@ func (r *replica) exitedAs(ctx context.Context, c engine.Container) (happening, 
 	r.obs.ContainerID, r.obs.StartedAt = c.ID, c.StartedAt.UTC()
 	r.obs.ExitCode = c.ExitCode
 	starved := c.OOM || r.oom.Load() // a process of it, at some time
-	r.obs.OOM = starved && c.ExitCode == exitKilled
+	r.obs.OOM, r.obs.Symptom = starved && c.ExitCode == exitKilled, cluster.Symptom{OutOfMemory: starved}
 	// A container that is found dead needs no comparison of times, which a clock step during boot would mislead.
 	killed, seen := r.killed.Load(), r.phase != phasePending && r.watched.saw(c.FinishedAt)
 	r.outside = !r.obs.OOM && (killed || !seen)

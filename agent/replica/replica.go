@@ -208,6 +208,7 @@ func (r *replica) account(h happening, to phase) {
 	switch h {
 	case checkPassed:
 		r.failures, r.obs.Reason, r.obs.Ailing = 0, r.crash.note(time.Now()), false
+		r.obs.Symptom = cluster.Symptom{}
 		r.obs.HealthySince, r.healthyFrom = now(), time.Now()
 	case foundHealthy:
 		r.healthyFrom = time.Now()
@@ -227,7 +228,7 @@ func (r *replica) account(h happening, to phase) {
 	case exitedForGood:
 		r.obs.Result = cluster.RunFailed
 	case stopWanted:
-		r.obs.Reason = ""
+		r.obs.Reason, r.obs.Symptom = "", cluster.Symptom{}
 	}
 	switch {
 	case h == exited && to == phaseBackoff && r.outside:

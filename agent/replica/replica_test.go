@@ -226,7 +226,8 @@ func TestBootLimitFailsWithTheReason(t *testing.T) {
 		"wrong port": {errors.New("port 8080 refuses connections"),
 			"does not listen on port 8080 yet (listening: 3000): listen on $PORT, which is 8080, or set in paas.toml: [process.web] port = 3000",
 			"did not listen on port 8080 within 60s (listening: 3000)", 0},
-		"service": {errors.New("port 8080 refuses connections"), cluster.ServiceNotListeningYet(8080, []string{"3000"}),
+		"service": {errors.New("port 8080 refuses connections"),
+			"does not listen on port 8080 yet (listening: 3000): " + cluster.PortSymptom(8080, "3000").ServicePortAdvice(),
 			"did not listen on port 8080 within 60s (listening: 3000)", 0},
 		"bad answer": {&statusError{"/up", 503}, "GET /up returned 503", "GET /up returned 503 for 60s", 0},
 	} {
@@ -244,6 +245,9 @@ func TestBootLimitFailsWithTheReason(t *testing.T) {
 				defer func() { n.stop() }()
 				time.Sleep(2 * time.Minute)
 				n.saw("0s starting c1", n.at(3*time.Second, 10*time.Second, "starting c1 "+c.meanwhile), "1m0s unhealthy c1 "+c.want, "1m0s failed c1 "+c.want)
+				if s := n.last().Observation.Symptom; (s == cluster.PortSymptom(8080, "3000")) != strings.Contains(c.want, "(listening") {
+					t.Errorf("the symptom is %+v", s)
+				}
 				if len(n.fake.All()) != 0 {
 					t.Errorf("left: %v", n.fake.All())
 				}

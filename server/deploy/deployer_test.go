@@ -113,12 +113,11 @@ func TestTrimKeepsTheNewestLogsAndSourcesInUse(t *testing.T) {
 }
 
 func TestWrongPortHint(t *testing.T) {
-	f := &cluster.Failure{Code: "rollout.unhealthy",
-		Message: "web.1 on vm " + cluster.NotListening(8080, time.Minute, []string{"localhost:8080"})}
+	f := &cluster.Failure{Code: "rollout.unhealthy", Symptom: cluster.PortSymptom(8080, "localhost:8080")}
 	if got := hint("blog", f).String(); got != "listen on 0.0.0.0:$PORT, not on localhost, and deploy again: paas deploy -a blog" {
 		t.Errorf("got %q", got)
 	}
-	f.Message = "web.1 on vm GET /up answered 503 for 60s"
+	f.Symptom = cluster.Symptom{}
 	if got := hint("blog", f).String(); !strings.Contains(got, "paas events -a blog") {
 		t.Errorf("got %q", got)
 	}

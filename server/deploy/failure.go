@@ -30,10 +30,11 @@ func (d *Deployer) Classify(ctx context.Context, app cluster.AppName, err error)
 		Because("see the server log for details").Wrap(err)
 }
 
-// loggedError carries the last lines of what failed beside its error.
+// loggedError is an error with the last log lines and the symptom of the failed replica.
 type loggedError struct {
-	err *cluster.Error
-	log []string
+	err     *cluster.Error
+	log     []string
+	symptom cluster.Symptom
 }
 
 func (e *loggedError) Error() string { return e.err.Error() }
@@ -47,4 +48,12 @@ func LogOf(err error) []string {
 		return l.log
 	}
 	return nil
+}
+
+// SymptomOf returns the symptom of the replica that caused err, or the zero value.
+func SymptomOf(err error) cluster.Symptom {
+	if l, ok := errors.AsType[*loggedError](err); ok {
+		return l.symptom
+	}
+	return cluster.Symptom{}
 }

@@ -114,7 +114,7 @@ func (d *Deployer) RunChecked(
 	if err != nil {
 		return failed.Because("%s", control.ErrorLine(err)).Wrap(err)
 	} else if code != 0 {
-		return &loggedError{failed.Because("it exited with code %d", code), last}
+		return &loggedError{err: failed.Because("it exited with code %d", code), log: last}
 	}
 	return nil
 }

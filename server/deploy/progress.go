@@ -323,7 +323,7 @@ func (w *watcher) outcome(ctx context.Context, st *cluster.State, x *cluster.Dep
 		skip := cluster.FlagFix("if it refuses newer migrations, repeat the rollback without it", "skip-release-command")
 		all = cluster.Fixes{skip}.Or(all...)
 	}
-	return &loggedError{err: e.WithFixes(all...), log: log}
+	return &loggedError{err: e.WithFixes(all...), log: log, symptom: f.Symptom}
 }
 
 // tellRules says which requests the app answers since x ended, if that changed with it.
@@ -373,11 +373,11 @@ func hint(app cluster.AppName, f *cluster.Failure) cluster.Fix {
 	case "release.interrupted":
 		return cluster.NewFix("check what the release command already did, then deploy again", "paas deploy -a %s", app)
 	}
-	if strings.Contains(f.Message, cluster.LacksCheckProgram) {
+	if f.Symptom.LacksCheckProgram {
 		return cluster.Fix{Text: "use a program that the image has, add it to the image, " +
 			"or check the port instead with healthcheck: {disable: true}"}
 	}
-	if advice := cluster.ListeningAdvice(f.Message); advice != "" {
+	if advice := f.Symptom.PortAdvice(); advice != "" {
 		return cluster.NewFix(advice+", and deploy again", "paas deploy -a %s", app)
 	}
 	return cluster.NewFix("fix it and deploy again; see the events", "paas events -a %s", app)

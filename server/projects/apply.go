@@ -27,7 +27,7 @@ func (m *Manager) ApplyService(
 	if err = confirmWithApply(err, in.Project); err != nil {
 		e := m.config.Deployer.Classify(ctx, name, err)
 		if in.Service.Declaration != nil {
-			e = withServiceHint(e)
+			e = withServiceHint(e, deploy.SymptomOf(err))
 		}
 		r.Failed(e, deploy.LogOf(err))
 		return res, e

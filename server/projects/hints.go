@@ -3,8 +3,8 @@ package projects
 import "paas/cluster"
 
 // withServiceHint returns the failure of a rollout with a hint that names the keys of a Compose file.
-func withServiceHint(e *cluster.Error) *cluster.Error {
-	advice := cluster.ServiceListeningAdvice(e.Reason)
+func withServiceHint(e *cluster.Error, symptom cluster.Symptom) *cluster.Error {
+	advice := symptom.ServicePortAdvice()
 	if e.Code == "rollout.oom" {
 		advice = "give the service a higher mem_limit"
 	}

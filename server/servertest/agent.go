@@ -198,7 +198,8 @@ func (a *StubAgent) play(r *StubReplica) {
 		r.log = []string{"starting up", "\x1b[31mcannot find module ./config/prod\x1b[0m"}
 	case verb == "boot" && !a.open[arg]:
 	case verb == "listen" && arg != fmt.Sprint(r.Assignment.Process.Port):
-		r.Observation.Reason = cluster.NotListeningYet(r.Assignment.Process.Port, []string{arg})
+		s := cluster.PortSymptom(r.Assignment.Process.Port, arg)
+		r.Observation.Reason, r.Observation.Symptom = s.NotListeningYet(s.PortAdvice()), s
 	case verb == "needs" && r.Assignment.Env[arg] == "":
 		r.Observation.State, r.Observation.Restarts, r.Observation.ExitCode = cluster.AllocationBackoff, 1, 1
 		r.Observation.Reason, r.log = "exited with code 1 after 0.1s", []string{arg + " is not set"}

@@ -28,8 +28,7 @@ func (c Observe) apply(d *cluster.Draft) (Outcome, error) {
 			continue
 		}
 		a := *found
-		news.Observation.Reason = oneLine(news.Observation.Reason)
-		a.Observe(news.Observation, d.State().Index(), c.At)
+		a.Observe(clipped(news.Observation), d.State().Index(), c.At)
 		keepServedData(d, &a)
 		noteTolerance(d, found, c.At)
 		d.PutAllocation(a)
@@ -55,8 +54,13 @@ func follows(last, next cluster.Observation) bool {
 	if last.StartedAt.Equal(next.StartedAt) && last.HealthySince.Equal(next.HealthySince) {
 		next.StartedAt, next.HealthySince = last.StartedAt, last.HealthySince
 	}
-	next.Reason = oneLine(next.Reason)
-	return next != last
+	return clipped(next) != last
+}
+
+// clipped returns o with its texts made safe to store and print.
+func clipped(o cluster.Observation) cluster.Observation {
+	o.Reason, o.Symptom.Listening = oneLine(o.Reason), oneLine(o.Symptom.Listening)
+	return o
 }
 
 // audit records a replica's end that nobody asked for.

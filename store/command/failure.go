@@ -1,12 +1,22 @@
 package command
 
-import "paas/cluster"
+import (
+	"slices"
 
-// withoutCauses returns c without the fields of cluster.LevelCauses. Its text says the same to users.
+	"paas/cluster"
+)
+
+// withoutCauses returns c without the fields of cluster.LevelCauses.
 func withoutCauses(c Command) Command {
 	switch c := c.(type) {
 	case Audit:
 		c.Args = cluster.EventArgs{}
+		return c
+	case Observe:
+		c.Observations = slices.Clone(c.Observations)
+		for i := range c.Observations {
+			c.Observations[i].Observation.Symptom = cluster.Symptom{}
+		}
 		return c
 	case FinishBuild:
 		c.Cause = ""

@@ -23,10 +23,12 @@ var addedSinceFormat4 = map[string]string{
 	"command.NoteRehearsal.DamagedPacks": "packs exist from level 6 on",
 	"cluster.BackupSettings.former":      "it is set from level 6 on",
 
-	"cluster.Event.args":        "it is set from level 6 on",
-	"command.Audit.Args":        "Downgrade removes it",
-	"cluster.Build.cause":       "it comes from FinishBuild.Cause",
-	"command.FinishBuild.Cause": "Downgrade removes it",
+	"cluster.Observation.symptom": "Downgrade removes it",
+	"cluster.Failure.symptom":     "it comes from a stored observation",
+	"cluster.Event.args":          "it is set from level 6 on",
+	"command.Audit.Args":          "Downgrade removes it",
+	"cluster.Build.cause":         "it comes from FinishBuild.Cause",
+	"command.FinishBuild.Cause":   "Downgrade removes it",
 
 	"cluster.Build.resolved":      "its command needs level 6",
 	"cluster.Deployment.resolved": "its commands need level 6",

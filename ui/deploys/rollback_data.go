@@ -74,7 +74,7 @@ func askDataRollback(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return askDatabases(ctx, v, a, in, "")
 	}
 	p, err := v.API.Preview(ctx, a.Name, api.PreviewRequest{DataRollback: &in})
-	if e, ok := errors.AsType[*cluster.Error](err); ok && strings.Contains(e.Hint, "--database") {
+	if e, ok := errors.AsType[*cluster.Error](err); ok && e.AllFixes().OfferFlag("database") {
 		return askDatabases(ctx, v, a, in, e.Reason)
 	} else if err != nil {
 		return nil, err

@@ -58,6 +58,14 @@ func For(ctx context.Context, v *web.Visit, app cluster.AppName, id string) (o O
 	return o
 }
 
+// InCode returns the fix of an app's last deployment that no button offers, because it changes the code. a may be nil.
+func InCode(a *api.AppInfo) cluster.Fixes {
+	if a == nil || a.Last == nil || a.Last.Failure == nil || a.Last.Failure.Symptom.ClosedPort == 0 {
+		return nil
+	}
+	return cluster.Fixes{{Text: a.Last.Failure.Symptom.PortAdvice()}}
+}
+
 // diagnose returns the app in the URL with its diagnosis. It fails if a submitted form is about another release, so that
 // an old page cannot bring old code back.
 func diagnose(ctx context.Context, v *web.Visit) (*api.AppInfo, *api.Diagnosis, error) {

@@ -51,10 +51,10 @@ func showTask(ctx context.Context, v *web.Visit) (*web.View, error) {
 		if p.Fixes = fixes.For(ctx, v, res.App, cmp.Or(string(res.Deployment), string(res.Build))); p.Fixes.Buttons != nil {
 			p.Outcome.Links = nil     // they follow the fixes
 			if res.Deployment != "" { // its hint has the same fixes as commands
-				p.Outcome.Hint = humanize.Capital(cluster.ListeningAdvice(t.Error.Reason))
+				p.Outcome.Hint = fixes.InCode(a)
 			}
 		} else if a != nil && res.Release != 0 && a.Latest > res.Release {
-			p.Outcome.Hint = a.Latest.String() + " was deployed since."
+			p.Outcome.Hint = cluster.Fixes{{Text: a.Latest.String() + " was deployed since."}}
 		}
 	}
 	page.Request, page.Body = "/v1/tasks/"+string(t.ID), p
@@ -140,7 +140,7 @@ func successOf(t *api.TaskInfo, a *api.AppInfo, back string) *web.Outcome {
 func failureOf(t *api.TaskInfo) *web.Outcome {
 	o := &web.Outcome{Heading: "The task was cancelled", Line: Title(t) + " was cancelled by " + t.CancelledBy + ". Completed changes are kept."}
 	if e := t.Error; e != nil {
-		o = &web.Outcome{Failed: true, Heading: humanize.Capital(e.Message), Line: humanize.Capital(e.Reason), Hint: humanize.Capital(e.Hint)}
+		o = &web.Outcome{Failed: true, Heading: humanize.Capital(e.Message), Line: humanize.Capital(e.Reason), Hint: e.AllFixes()}
 	}
 	if i := slices.IndexFunc(t.Output, func(p api.Progress) bool { return len(p.Log) > 0 }); i >= 0 {
 		for _, text := range t.Output[i].Log {

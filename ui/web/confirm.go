@@ -14,7 +14,7 @@ type Outcome struct {
 	Heading, Line string
 	// Failed marks the failure of a task, with the error's Hint and the Output of a replica that crashed.
 	Failed bool
-	Hint   string
+	Hint   cluster.Fixes
 	Output []string
 	Notes  []string
 	Values []Value

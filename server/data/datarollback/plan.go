@@ -184,7 +184,7 @@ func (p *plan) planData(ctx context.Context, in api.DataRollback) error {
 	if err != nil {
 		return err
 	}
-	none := refused().WithHint("name a linked database with --database; see: paas links -a " + string(p.app.Name))
+	none := refused().WithFixes(cluster.FlagFix("name a linked database", "database=NAME"), cluster.Details("", "paas links -a %s", p.app.Name))
 	for _, name := range in.Databases {
 		if !slices.ContainsFunc(all, func(db candidate) bool { return db.name == name && !db.cache }) {
 			return none.Because("%.60q is a cache, or is no database that %s is linked to", name, p.app.Name)
@@ -262,7 +262,8 @@ func (p *plan) unrestorable(point cluster.DataPoint, why string) error {
 		list = "paas volumes backups -a "
 	}
 	return refused().Because("%s cannot return to before %s (%s): %s", point.Describe(owner), p.change.Release, format.Second(p.change.at()), why).
-		WithHint("choose other data with --database or --volume, or see which times can be restored: " + list + string(owner.Name))
+		WithFixes(cluster.FlagFix("choose other data", "database=NAME"), cluster.FlagFix("or a volume", "volume=NAME"),
+			cluster.NewFix("or see which times can be restored", "%s%s", list, owner.Name))
 }
 
 // momentOf returns the time in the backups of db to restore.

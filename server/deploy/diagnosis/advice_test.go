@@ -22,7 +22,7 @@ func TestAFailedRequestGetsItsLikelyFix(t *testing.T) {
 		{"", "TypeError: util.isDate is not a function", "engines.node"},
 		{"", "TypeError: Cannot read properties of undefined (reading 'prototype')", "paas logs"},
 	} {
-		s := firstRelease("")
+		s := firstRelease(cluster.Symptom{})
 		for key := range strings.FieldsSeq(c.variables) {
 			s.Releases[0].Config[key] = cluster.Secret{Box: []byte{1}}
 		}
@@ -35,7 +35,7 @@ func TestAFailedRequestGetsItsLikelyFix(t *testing.T) {
 func TestACrashOnANewNodeSuggestsAVersion(t *testing.T) {
 	x := &cluster.Deployment{App: "blog", Release: 1, State: cluster.DeploymentFailed, Failure: &cluster.Failure{Code: "rollout.crashed"}}
 	log := []string{"    at Object.<anonymous> (/app/node_modules/buffer-equal-constant-time/index.js:37:35)"}
-	if got := Advice(firstRelease("").State(), x, log); !strings.Contains(got.String(), "engines.node") {
+	if got := Advice(firstRelease(cluster.Symptom{}).State(), x, log); !strings.Contains(got.String(), "engines.node") {
 		t.Errorf("got %q", got)
 	}
 }

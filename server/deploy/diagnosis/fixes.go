@@ -35,12 +35,12 @@ func OfDeployment(st *cluster.State, x *cluster.Deployment, log []string) (fixes
 		return nil
 	}
 	retry, text := fmt.Sprintf("paas rollback %s --again -a %s", r.Version, app.Name), strings.Join(log, "\n")
-	ports := slices.DeleteFunc(cluster.OtherPorts(f.Message), isAuxiliary)
+	ports := slices.DeleteFunc(f.Symptom.OtherPorts(), isAuxiliary)
 	for _, port := range ports[:min(len(ports), maxPorts)] {
 		fixes = append(fixes, api.Fix{Kind: api.FixPort, Title: fmt.Sprint("Use port ", port), Port: port,
 			Commands: []string{fmt.Sprint(retry, " --port ", port)}})
 	}
-	if f.Code == "rollout.oom" || outOfMemoryRE().MatchString(f.Message+"\n"+text) {
+	if f.Code == "rollout.oom" || f.Symptom.OutOfMemory || outOfMemoryRE().MatchString(text) {
 		if more := 2 * r.Processes[FailedType(x)].MemoryBytes; scheduler.NeverFits(st, cluster.Process{MemoryBytes: more}) == nil {
 			fixes = append(fixes, api.Fix{Kind: api.FixMemory, Title: "Retry with " + format.Bytes(more), MemoryBytes: more,
 				Commands: []string{fmt.Sprintf("%s --memory %dM", retry, more>>20)}})
@@ -57,12 +57,18 @@ func OfDeployment(st *cluster.State, x *cluster.Deployment, log []string) (fixes
 		}
 		fixes = append(fixes, fix)
 	}
-	if noProgramRE().MatchString(f.Message + "\n" + text) {
+	if ranNoServer(f) || noProgramRE().MatchString(text) {
 		fixes = append(fixes, startCommand(app.Name))
 	}
 	missing := missingVariables(text, r.Config)
 	return append(fixes, api.Fix{Kind: api.FixVariables, Title: "Edit variables and retry", Variables: missing,
 		Commands: []string{retry + " --env " + append(slices.Clone(missing), "KEY")[0] + "=VALUE"}})
+}
+
+// ranNoServer reports whether a command could not be executed, or ended without an error although it should keep running.
+func ranNoServer(f *cluster.Failure) bool {
+	crashed := f.Code == "rollout.crashed" || f.Code == "live.crashed"
+	return f.ExitCode == 126 || f.ExitCode == 127 || f.ExitCode == 0 && crashed
 }
 
 // OfBuild returns the fixes of a build that has failed. failure may quote the output of its tools.

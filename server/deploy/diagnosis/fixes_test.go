@@ -3,38 +3,45 @@ package diagnosis
 import (
 	"fmt"
 	"testing"
-	"time"
 
 	"paas/cluster"
 )
 
 // firstRelease returns a state in which blog's first deployment has a replica with a reason.
-func firstRelease(reason string) *cluster.Snapshot {
+func firstRelease(symptom cluster.Symptom) *cluster.Snapshot {
 	return &cluster.Snapshot{Settings: cluster.Settings{FeatureLevel: cluster.FeatureLevel},
 		Apps:  []cluster.App{{Name: "blog", Latest: 1}, {Name: "blog-valkey"}},
 		Nodes: []cluster.Node{{ID: "n1", State: cluster.NodeUp, MemoryBytes: 2 << 30}},
 		Releases: []cluster.Release{{App: "blog", Version: 1, Config: map[string]cluster.Secret{"API_URL": {}},
 			Processes: map[cluster.ProcessType]cluster.Process{"web": {Port: 8080, MemoryBytes: 256 << 20, Metrics: ":9000/metrics"}}}},
 		Deployments: []cluster.Deployment{{ID: "d-1", App: "blog", Release: 1, State: cluster.DeploymentRolling}},
-		Allocations: []cluster.Allocation{{ID: "a-2", App: "blog", Type: "web", Release: 1, Observed: cluster.Observation{Reason: reason}}}}
+		Allocations: []cluster.Allocation{{ID: "a-2", App: "blog", Type: "web", Release: 1, Observed: cluster.Observation{Symptom: symptom}}}}
 }
 
 func TestEachFailureOffersItsFix(t *testing.T) {
+	failed := func(code string) cluster.Failure { return cluster.Failure{Code: code, ExitCode: 1} }
+	listens := func(on ...string) cluster.Failure {
+		return cluster.Failure{Code: "rollout.unhealthy", Symptom: cluster.PortSymptom(8080, on...)}
+	}
 	const edit = "Edit variables and retry"
-	for _, c := range []struct{ code, message, log, want string }{
-		{"rollout.oom", "ran out of memory", "", "Retry with 512 MiB[]"},
-		{"rollout.crashed", "", "FATAL ERROR: JavaScript heap out of memory", "Retry with 512 MiB[]"},
-		{"rollout.unhealthy", cluster.NotListening(8080, time.Minute, []string{"1025", "8025", "9229"}), "", "Use port 1025[]Use port 8025[]"},
-		{"rollout.unhealthy", cluster.NotListening(8080, time.Minute, []string{"3000", "localhost:8080"}), "", edit + "[]"},
-		{"rollout.crashed", "", "DATABASE_URL is not set", "Add Postgres and retry[]blog-db" + edit + "[DATABASE_URL]"},
-		{"release.failed", "", "connect ECONNREFUSED 127.0.0.1:6379", "Add Valkey and retry[]blog-valkey2" + edit + "[]"},
-		{"rollout.crashed", "", "LOG_LEVEL=1\nKeyError: 'SECRET_KEY'\nAPI_URL and TOKEN must be set", edit + "[SECRET_KEY TOKEN]"},
-		{"rollout.crashed", "exited with code 127", "", "Set the start command[]" + edit + "[]"},
-		{"rollout.unplaceable", "", "", ""},
+	for _, c := range []struct {
+		failure   cluster.Failure
+		log, want string
+	}{
+		{cluster.Failure{Code: "live.crashed", Symptom: cluster.Symptom{OutOfMemory: true}}, "", "Retry with 512 MiB[]"},
+		{failed("rollout.oom"), "", "Retry with 512 MiB[]"},
+		{failed("rollout.crashed"), "FATAL ERROR: JavaScript heap out of memory", "Retry with 512 MiB[]"},
+		{listens("1025", "8025", "9229"), "", "Use port 1025[]Use port 8025[]"},
+		{listens("3000", "localhost:8080"), "", edit + "[]"},
+		{failed("rollout.crashed"), "DATABASE_URL is not set", "Add Postgres and retry[]blog-db" + edit + "[DATABASE_URL]"},
+		{failed("release.failed"), "connect ECONNREFUSED 127.0.0.1:6379", "Add Valkey and retry[]blog-valkey2" + edit + "[]"},
+		{failed("rollout.crashed"), "LOG_LEVEL=1\nKeyError: 'SECRET_KEY'\nAPI_URL and TOKEN must be set", edit + "[SECRET_KEY TOKEN]"},
+		{cluster.Failure{Code: "rollout.crashed", ExitCode: 127}, "", "Set the start command[]" + edit + "[]"},
+		{failed("rollout.unplaceable"), "", ""},
 	} {
-		x := &cluster.Deployment{App: "blog", Release: 1, State: cluster.DeploymentFailed, Failure: &cluster.Failure{Code: c.code, Message: c.message}}
+		x := &cluster.Deployment{App: "blog", Release: 1, State: cluster.DeploymentFailed, Failure: &c.failure}
 		got := ""
-		for _, f := range OfDeployment(firstRelease("").State(), x, []string{c.log}) {
+		for _, f := range OfDeployment(firstRelease(cluster.Symptom{}).State(), x, []string{c.log}) {
 			got += fmt.Sprintf("%s%v%s", f.Title, f.Variables, f.Database)
 		}
 		if got != c.want {
@@ -62,7 +69,7 @@ func TestOnlyANewAppAdoptsItsOnlyPort(t *testing.T) {
 			s.Releases[0].Processes["web"] = cluster.Process{}.With(cluster.ManualSettings{Port: 8080})
 		}},
 	} {
-		s := firstRelease(cluster.NotListeningYet(8080, c.ports))
+		s := firstRelease(cluster.PortSymptom(8080, c.ports...))
 		if c.change != nil {
 			c.change(s)
 		}

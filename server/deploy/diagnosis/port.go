@@ -34,7 +34,7 @@ func PortToAdopt(st *cluster.State, app *cluster.App) (port int) {
 		if a.Release != r.Version || a.Type != cluster.ProcessWeb {
 			continue
 		}
-		ports := slices.DeleteFunc(cluster.OtherPorts(a.Observed.Reason), func(port int) bool {
+		ports := slices.DeleteFunc(a.Observed.Symptom.OtherPorts(), func(port int) bool {
 			return isAuxiliary(port) || strings.HasPrefix(web.Metrics, fmt.Sprintf(":%d/", port))
 		})
 		if a.Observed.State == cluster.AllocationHealthy || len(ports) > 1 {
