@@ -38,10 +38,6 @@ type Declaration struct {
 	OmitPort bool `json:"omit_port,omitempty"`
 }
 
-// RevisionCorrections is the ProjectMember.Revision from which services get Declaration.OmitPort, and the corrections
-// for known images and templates.
-const RevisionCorrections = 2
-
 // Type returns the process type of the service: web or main.
 func (d *Declaration) Type() ProcessType {
 	if _, public := d.Processes[ProcessWeb]; public {

@@ -21,8 +21,9 @@ func Deployed(ctx context.Context, c *api.Client) (d compose.Deployed, err error
 		return d, nil
 	}
 	for _, n := range nodes {
-		d.NoRevisions = d.NoRevisions || n.Server && n.FeatureLevel > 0 && n.FeatureLevel < cluster.LevelProjectRevisions
-		d.NoCorrections = d.NoCorrections || n.Server && n.FeatureLevel > 0 && n.FeatureLevel < cluster.LevelOrigins
+		if n.Server && n.FeatureLevel > 0 && (d.Level == 0 || n.FeatureLevel < d.Level) {
+			d.Level = n.FeatureLevel
+		}
 	}
 	return d, err
 }

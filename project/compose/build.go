@@ -97,7 +97,7 @@ func (s *service) reviewBuildArgs() {
 	for _, name := range slices.Sorted(maps.Keys(s.Build.Args)) {
 		value, _ := s.buildArg(s.Build, name)
 		for _, variable := range cluster.References(name + value) {
-			if !addressRE().MatchString(variable) || s.Deployed.NoRevisions { // older servers do not fill them in
+			if !addressRE().MatchString(variable) || !s.supports(cluster.ComposeBuildAddresses) { // older servers do not fill them in
 				s.checkPlaceholders("build.args", cluster.Reference(variable))
 			}
 		}
@@ -118,7 +118,7 @@ func (s *service) readBuildSecrets(build *types.BuildConfig, b *api.ServiceBuild
 		switch {
 		case b.Dockerfile == "" && b.Inline == "":
 			s.refuse(key, "move it to environment, which the build of a detected language gets", "only a Dockerfile can mount a secret")
-		case s.Deployed.NoRevisions:
+		case !s.supports(cluster.ComposeBuildSecrets):
 			s.refuse(key, "upgrade the cluster: paas help upgrading", "a server is too old for build secrets")
 		case id == "config":
 			s.refuse(key, "give it another target, and use that in the Dockerfile", "the ID config is reserved")
@@ -151,7 +151,7 @@ func (s *service) readPullPolicy() {
 		s.differs("pull_policy", "replace it with build, or save the image with docker save and name the file in x-paas.archive",
 			"never is not supported, because the cluster does not have the images of this machine")
 	default:
-		if s.legacy() {
+		if !s.follows(cluster.ComposePullPolicy) {
 			s.note("pull_policy", "to look for a newer image: paas apply --pull", "ignored, because %s", legacyReason)
 		} else if s.out.Pull = true; s.PullPolicy != types.PullPolicyAlways {
 			s.note("pull_policy", "", "each apply looks for a newer image, as with always")

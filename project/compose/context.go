@@ -16,6 +16,7 @@ import (
 	"paas/api"
 	"paas/builder/detect"
 	"paas/builder/source"
+	"paas/cluster"
 )
 
 // maxNamedPaths limits the paths in a note.
@@ -26,7 +27,7 @@ func (s *service) uploadFor(dir, dockerfile string, b *api.ServiceBuild) (u sour
 	if u.Dir = dir; b.Dockerfile == "" && b.Inline == "" {
 		return u, nil
 	}
-	u.Dockerfile = &source.Dockerfile{Path: b.Dockerfile, Secrets: s.secretFilesIn(dir), NamedOnly: s.legacy()}
+	u.Dockerfile = &source.Dockerfile{Path: b.Dockerfile, Secrets: s.secretFilesIn(dir), NamedOnly: !s.follows(cluster.ComposeWholeContext)}
 	text, path := b.Inline, resolve(dir, cmp.Or(dockerfile, "Dockerfile"))
 	if b.Dockerfile != "" {
 		text, err = s.readText(path)
@@ -97,7 +98,7 @@ func (s *service) identify(ctx context.Context, u source.Upload, b *api.ServiceB
 			b.FormerDigest = fmt.Sprintf("%x", sha256.Sum256(slices.Concat(options, former.sum)))
 		}
 	}
-	if s.Deployed.NoRevisions { // older servers reject the field
+	if !s.supports(cluster.ComposeFormerDigest) { // older servers reject the field
 		b.Digest, b.FormerDigest = cmp.Or(b.FormerDigest, b.Digest), ""
 	}
 	if len(files.Withheld) > 0 {

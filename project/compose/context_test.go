@@ -48,7 +48,7 @@ func TestDigestCoversOnlyWhatTheBuildGets(t *testing.T) {
 func TestOlderServersGetNoNewFieldsOrFiles(t *testing.T) {
 	r, err := loadFiles(t, files{"compose.yaml": "services: {a: {build: .}, b: {image: app, pull_policy: always}}",
 		"Dockerfile": "FROM base\nCOPY . /", ".dockerignore": "notes", "notes": "", ".gitignore": "dist", "dist/a.js": ""},
-		Options{Deployed: Deployed{NoRevisions: true}})
+		Options{Deployed: Deployed{Level: 4}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -91,7 +91,7 @@ func (s *service) copyFiles(key string, v types.ServiceVolumeConfig, files []api
 			s.addFile(key, f)
 		}
 	}
-	if d := s.out.Declaration; d != nil && files[0].Path != "." && !s.Deployed.NoRevisions {
+	if d := s.out.Declaration; d != nil && files[0].Path != "." && s.supports(cluster.ComposeCopiedDirs) {
 		d.CopiedDirs = append(d.CopiedDirs, v.Target)
 	}
 	report := s.note

@@ -24,7 +24,7 @@ var (
 // correctURLs makes the variables, files and commands of a Dokploy template name the addresses that the router serves.
 // Dokploy's generated domains have no certificate, and accept any prefix.
 func (l *loader) correctURLs() {
-	if l.templateEnv == nil || !l.corrects() {
+	if l.templateEnv == nil || !l.follows(cluster.ComposeTemplateURLs) {
 		return
 	}
 	hosts := l.generatedHosts()

@@ -31,7 +31,7 @@ mounts = [{filePath = "f", content = "url http://${main}/x"}]`
 			all := files{"compose.yaml": withKeys(keys) + "  b: {image: x}", dokployFile: settings}
 			check(t, all, wants...)
 			checkWith(t, all, Options{Deployed: deployed(2)}, wants...)
-			for _, d := range []Deployed{deployed(1), {NoCorrections: true}} {
+			for _, d := range []Deployed{deployed(1), {Level: 5}} {
 				checkWith(t, all, Options{Deployed: d}, "revision:1", "!https:", "!PREFIXED")
 			}
 		})

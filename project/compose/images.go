@@ -24,7 +24,7 @@ var (
 // knownImage returns the name of the service's image without its registry and version, or "" if it gets no corrections.
 // An export has x-paas.app and states all settings, and applying it must change nothing.
 func (s *service) knownImage() string {
-	if !s.corrects() || s.ext.App != "" || s.Entrypoint != nil {
+	if !s.follows(cluster.ComposeKnownImages) || s.ext.App != "" || s.Entrypoint != nil {
 		return ""
 	}
 	name, _, _ := strings.Cut(s.out.Image, "@")

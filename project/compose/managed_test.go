@@ -85,7 +85,7 @@ func TestNoOfferUnlessEveryLoginCanBeRewritten(t *testing.T) {
 
 func TestADeployedDatabaseKeepsItsKind(t *testing.T) {
 	var app api.AppInfo
-	app.Project = &cluster.ProjectMember{Name: "shop", Service: "db", Revision: currentRevision}
+	app.Project = &cluster.ProjectMember{Name: "shop", Service: "db", Revision: cluster.NewestRevision(cluster.FeatureLevel)}
 	r := loadOffer(t, Options{ManagedDatabases: true, Deployed: Deployed{Apps: []api.AppInfo{app}}}, offerClient, offerDatabase)
 	if len(r.Refusals) != 1 || !strings.Contains(r.Refusals[0].Text, "its data would stay behind") {
 		t.Errorf("a deployed image: %v", r.Refusals)

@@ -179,8 +179,8 @@ func (s *service) addTemplatePath(r route) {
 	first := s.routes[slices.IndexFunc(s.routes, func(o route) bool { return o.host == r.host && s.find(o.service) != nil })]
 	root, stated := s.find(first.service), s.ext.Public != nil || len(s.ext.Domains) > 0
 	switch {
-	case stated && (root != s || s.legacy() || r.rewritten):
-	case s.legacy():
+	case stated && (root != s || !s.follows(cluster.ComposeTemplatePaths) || r.rewritten):
+	case !s.follows(cluster.ComposeTemplatePaths):
 		s.note("", "to use it, add it to x-paas.domains", "the template's path %.80s is ignored, because %s", r.path, legacyReason)
 	case r.rewritten:
 		s.refuse("", ownHost, "the template rewrites %.80s to an internalPath, which paas does not support", r.path)

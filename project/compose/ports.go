@@ -63,7 +63,7 @@ func (l *loader) findRoutes() {
 			l.routes = append(l.routes, route{service: s.name, port: port, id: m[2], host: m[2]})
 		}
 	}
-	if !l.legacy() { // the route of a whole host name provides its address and the main port
+	if l.follows(cluster.ComposeTemplatePaths) { // the route of a whole host name provides its address and the main port
 		slices.SortStableFunc(l.routes, func(a, b route) int { return min(len(a.path), 1) - min(len(b.path), 1) })
 	}
 }
@@ -180,7 +180,7 @@ func (s *service) readPorts() {
 	}
 	routed := slices.ContainsFunc(s.routes, func(r route) bool { return r.service == s.name })
 	routed = s.readLabelRoutes() || routed
-	declared := len(s.public) > 0 && !s.legacy()
+	declared := len(s.public) > 0 && s.follows(cluster.ComposeWebPorts)
 	for _, p := range s.rankedPorts() {
 		switch {
 		case p.Protocol != "udp" && slices.Contains(s.public, int(p.Target)), !s.publishes(p):
@@ -234,13 +234,13 @@ func (s *service) publishes(p types.ServicePortConfig) bool {
 		if !slices.ContainsFunc(s.Refusals, func(n api.PlanNote) bool { return n.Service == s.name && n.Key == "ports" }) {
 			s.refuse(key, "remove it", "port %s/%s cannot be public: paas routes only HTTP, TCP and UDP", port, p.Protocol)
 		}
-	case among(tlsPorts, port) && !isHTTP, among(moreTLSPorts, port) && !chosen && !s.legacy():
+	case among(tlsPorts, port) && !isHTTP, among(moreTLSPorts, port) && !chosen && s.follows(cluster.ComposeWebPorts):
 		s.note(key, "publish the service's plain HTTP port", "port %s stays private: the router terminates TLS", port)
 	case !chosen && among(debuggerPorts, port):
 		s.note(key, webHint, "port %s is not public, because a debugger there would let anyone run code", port)
 	case !chosen && s.isSidePort(p) && int(p.Target) != s.envPort:
 		s.note(key, webHint, "port %s stays private, because it usually serves metrics, a debugger or an admin API", port)
-	case s.out.Database != nil, !isHTTP && (!chosen || s.legacy()) && s.speaksOtherProtocol(p):
+	case s.out.Database != nil, !isHTTP && (!chosen || !s.follows(cluster.ComposeWebPorts)) && s.speaksOtherProtocol(p):
 		s.note(key, fmt.Sprintf(`to open it, add x-paas: {tcp: [{port: "%s:%s", allow: [CIDR]}]}`, cmp.Or(p.Published, port), port),
 			"port %s stays private, because it is not a web port", port)
 	default:
@@ -257,7 +257,7 @@ func (s *service) privatePort() int {
 		all = append(all, port)
 	}
 	for _, p := range s.Ports {
-		if p.Protocol != "udp" && (s.legacy() && len(s.Ports) > 1 || !among(debuggerPorts, fmt.Sprint(p.Target))) {
+		if p.Protocol != "udp" && (!s.follows(cluster.ComposeWebPorts) && len(s.Ports) > 1 || !among(debuggerPorts, fmt.Sprint(p.Target))) {
 			all = append(all, int(p.Target))
 		}
 	}

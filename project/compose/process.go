@@ -73,7 +73,7 @@ func (s *service) readProcess() {
 	} else if s.process.StopFirst = false; manual {
 		s.process.Job.Cron = ""
 	}
-	if s.envPort != s.process.Port || s.corrects() {
+	if s.envPort != s.process.Port || s.follows(cluster.ComposeOwnPort) {
 		s.process.Container.PortVariable = uint16(s.envPort)
 	}
 	if set.Autoscale != nil {

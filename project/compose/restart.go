@@ -16,7 +16,7 @@ func (s *service) runsOnce() bool {
 		return schedule == onceSchedule
 	}
 	isSetup := slices.ContainsFunc(s.services, func(o *service) bool { return o != s && o.ext.Setup == s.name })
-	isJob := s.triggers != nil || s.ext.settings["timeout"] != nil || s.Deployed.NoRevisions && !s.isServer()
+	isJob := s.triggers != nil || s.ext.settings["timeout"] != nil || !s.supports(cluster.ComposeRestartPolicy) && !s.isServer()
 	return s.awaited(types.ServiceConditionCompletedSuccessfully) || isSetup || isJob && s.Restart == types.RestartPolicyNo
 }
 
@@ -50,7 +50,7 @@ func (s *service) readRestart() {
 	if s.isServer() {
 		policy = cluster.RestartAlways
 	}
-	if s.public == nil && !s.Deployed.NoRevisions {
+	if s.public == nil && s.supports(cluster.ComposeRestartPolicy) {
 		s.process.Container.Restart = policy
 	}
 }

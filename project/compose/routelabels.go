@@ -187,7 +187,7 @@ func (s *service) unsupportedScheme(scheme string) string {
 func (s *service) labelPort(name string) int {
 	l := s.labels[name]
 	port, err := strconv.ParseUint(l.value, 10, 16)
-	if cluster.References(l.value) != nil && !s.legacy() {
+	if cluster.References(l.value) != nil && s.follows(cluster.ComposeLabelRoutes) {
 		s.checkPlaceholders(l.key, l.value)
 	} else if err != nil && l.value != "" {
 		s.differs(l.place(), "", "%.120s must be a port number", l.name)
@@ -301,9 +301,9 @@ func (s *service) readLabelRoutes() bool {
 	}
 	routes, stated := s.labelRoutes(), len(s.ext.Domains) > 0 || s.ext.Public != nil
 	switch {
-	case len(routes) == 0 || s.legacy() && stated:
+	case len(routes) == 0 || !s.follows(cluster.ComposeLabelRoutes) && stated:
 		return false
-	case s.legacy():
+	case !s.follows(cluster.ComposeLabelRoutes):
 		s.note(routes[0].from.place(), "to use it, add "+routes[0].replacement(), "the route is ignored, because %s", legacyReason)
 		return false
 	case stated:

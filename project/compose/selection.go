@@ -108,12 +108,12 @@ func (l *loader) listedFiles() (paths []string, err error) {
 	return paths, err
 }
 
-// isLegacyFile reports whether files name a project of revision 0. Further files could give it another name.
+// isLegacyFile reports whether files name a project that ignores further files. Those could give it another name.
 func (l *loader) isLegacyFile(files []string) bool {
 	probe := newLoader(l.Options)
 	probe.Files = files
 	_, err := probe.read()
-	return err == nil && probe.findName() == nil && l.Deployed.revision(probe.Project.Name) == 0
+	return err == nil && probe.findName() == nil && !cluster.ComposeFileSelection.AppliesTo(l.Deployed.revision(probe.Project.Name))
 }
 
 // readVariables reads the project's env files.
@@ -144,7 +144,7 @@ func (l *loader) activeProfiles() []string {
 	if len(l.Profiles) > 0 || len(listed) == 0 {
 		return l.Profiles
 	}
-	if l.legacy() {
+	if !l.follows(cluster.ComposeFileSelection) {
 		l.Notes = append(l.Notes, api.PlanNote{Key: "COMPOSE_PROFILES", Text: "ignored, because " + legacyReason,
 			Hint: "to include a profile: paas plan --profile NAME"})
 		return nil
@@ -155,7 +155,7 @@ func (l *loader) activeProfiles() []string {
 // reviewSettings reports the variables of Docker Compose that select files which paas does not read.
 func (l *loader) reviewSettings() {
 	list := &l.Refusals
-	if l.legacy() {
+	if !l.follows(cluster.ComposeStrictKeys) {
 		list = &l.Notes
 	}
 	if l.isolated && strings.Contains(l.setting("COMPOSE_FILE"), cmp.Or(l.setting("COMPOSE_PATH_SEPARATOR"), ":")) {

@@ -16,7 +16,7 @@ var envQuoter = strings.NewReplacer(`\`, `\\`, `"`, `\"`, `$`, `\$`, "\n", `\n`,
 // storedFile returns what LoadStored needs to repeat a translation of Content. It returns nil if the project has other
 // files, or if a server is too old to store it.
 func (l *loader) storedFile() *api.ProjectFile {
-	if l.Content == nil || len(l.Files) > 0 || l.Deployed.NoRevisions {
+	if l.Content == nil || len(l.Files) > 0 || !l.supports(cluster.ComposeStoredFile) {
 		return nil
 	}
 	f := &api.ProjectFile{Compose: cluster.Redacted(l.Content), Env: cluster.Redacted(l.dotenv), Domains: l.WebDomains,

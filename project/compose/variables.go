@@ -50,7 +50,7 @@ func (l *loader) lookupMarked(name string) (string, bool) {
 		l.variables[name], l.unset[name] = api.ServiceVariable{Kind: api.VariableUnset}, true
 		return cluster.Reference(name), true
 	}
-	if name == "COMPOSE_PROJECT_NAME" && !l.legacy() { // the revision is set once the name is known
+	if name == "COMPOSE_PROJECT_NAME" && l.follows(cluster.ComposeProjectName) { // the revision is set once the name is known
 		return string(l.Project.Name), true
 	}
 	value, ok := l.Lookup(name)

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"paas/cluster"
 )
 
 const (
@@ -42,12 +44,14 @@ func (s *service) speaksOtherProtocol(p types.ServicePortConfig) bool {
 	if p.AppProtocol != "" || among(otherProtocols+" "+dataPorts, port) {
 		return true
 	}
-	return !s.legacy() && (databaseOf(s.Image).Kind != "" || !s.prefers(p) && (among(moreProtocols, port) || among("22 25 389 636 2222", p.Published)))
+	return s.follows(cluster.ComposeWebPorts) &&
+		(databaseOf(s.Image).Kind != "" || !s.prefers(p) && (among(moreProtocols, port) || among("22 25 389 636 2222", p.Published)))
 }
 
 // isSidePort reports whether a port is one of sidePorts, and the service has a better one.
 func (s *service) isSidePort(p types.ServicePortConfig) bool {
-	return !s.legacy() && among(sidePorts, fmt.Sprint(p.Target)) && !s.prefers(p) && (len(s.public) > 0 || slices.ContainsFunc(s.Ports, s.prefers))
+	return s.follows(cluster.ComposeWebPorts) && among(sidePorts, fmt.Sprint(p.Target)) && !s.prefers(p) &&
+		(len(s.public) > 0 || slices.ContainsFunc(s.Ports, s.prefers))
 }
 
 // prefers reports whether a port is likely to be the main web port.
@@ -59,7 +63,7 @@ func (s *service) prefers(p types.ServicePortConfig) bool {
 func (s *service) rankedPorts() []types.ServicePortConfig {
 	rank := func(p types.ServicePortConfig) int {
 		switch {
-		case s.legacy(), p.Target == 80, p.Published == "80", strings.HasPrefix(p.AppProtocol, "http"):
+		case !s.follows(cluster.ComposeWebPorts), p.Target == 80, p.Published == "80", strings.HasPrefix(p.AppProtocol, "http"):
 			return 0
 		case s.prefers(p):
 			return 1

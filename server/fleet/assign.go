@@ -277,7 +277,7 @@ func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot 
 func (a *Assigner) addFiles(one *mesh.Assignment, rel *cluster.Release) error {
 	// Earlier projects may rely on the image's files in a mounted directory.
 	app := a.state.RootOf(a.state.LookupApp(rel.App))
-	if rel.Declaration != nil && app != nil && app.Project != nil && app.Project.Revision > 0 {
+	if rel.Declaration != nil && app != nil && app.Project != nil && cluster.ComposeHiddenImageFiles.AppliesTo(app.Project.Revision) {
 		one.CopiedDirs = rel.Declaration.CopiedDirs
 	}
 	if one.Files = a.files[rel]; one.Files != nil || len(rel.Files) == 0 {

@@ -81,7 +81,7 @@ func (p *pass) checkApp(s *service) error {
 		return refused.Because("x-paas.app names %s", s.App).WithHint(fmt.Sprintf("rename the app first: paas apps rename %s -a %s", s.App, name))
 	}
 	// A client of revision 1 only omits corrections, which its plan shows.
-	if app.Project != nil && app.Project.Revision > 0 && p.project.Revision == 0 {
+	if rule := cluster.ComposeAwareClients; app.Project != nil && rule.AppliesTo(app.Project.Revision) && !rule.AppliesTo(p.project.Revision) {
 		return cluster.Conflict("upgrade", "this CLI would read the file differently").
 			Because("a newer version of paas has created the project").WithHint("install the version that the server runs: paas version")
 	}

@@ -20,7 +20,8 @@ func (p *pass) adaptRestart(s *service) {
 		return
 	}
 	current, t := cmp.Or(p.current(s), &cluster.Release{}), s.processType()
-	wasJob := current.Declaration != nil && current.Declaration.Once && hasSucceeded(p.app(s)) && p.member(s).Revision == 0
+	wasJob := current.Declaration != nil && current.Declaration.Once && hasSucceeded(p.app(s)) &&
+		!cluster.ComposeExplicitJobs.AppliesTo(p.member(s).Revision)
 	supported := p.st.Settings().FeatureLevel >= cluster.LevelRestartPolicy
 	for n := range p.st.Nodes() {
 		supported = supported && (!n.Apps || n.FeatureLevel >= cluster.LevelRestartPolicy)

@@ -3,6 +3,7 @@ package projects_test
 import (
 	"testing"
 
+	"paas/cluster"
 	"paas/project"
 	"paas/project/compose"
 	"paas/server/servertest"
@@ -13,7 +14,7 @@ func TestAcceptedUnsetVariablesKeepValuesAndTheProjectKeepsItsRevision(t *testin
 		h := servertest.NewHost(t)
 		h.Apply("services: {a: {image: 'app:1', environment: {KEPT: hunter2}}}")
 		deployed, err := project.Deployed(t.Context(), h.Client)
-		if err != nil || deployed.NoRevisions || deployed.Apps[0].Project.Revision != 2 || deployed.Apps[0].Release == nil {
+		if err != nil || deployed.Level != 0 && deployed.Level != cluster.FeatureLevel || deployed.Apps[0].Project.Revision != 2 || deployed.Apps[0].Release == nil {
 			t.Fatalf("%v, %+v", err, deployed)
 		}
 		const text = "services: {a: {image: 'app:1', environment: {KEPT: $A, NEW: x$B}}}"
