@@ -9,7 +9,9 @@ import (
 
 func TestRoomForAVolumeIsThatOfItsOwnDisk(t *testing.T) {
 	root := t.TempDir()
-	missing := func() int64 { return cluster.MissingSpace(withVolumes([]cluster.Space{{FreeBytes: 1}}, root), 100) }
+	missing := func() int64 {
+		return max(0, 100-cluster.FreeForVolumes(withVolumes([]cluster.Space{{FreeBytes: 1}}, root)))
+	}
 	if got := missing(); got != 99 {
 		t.Errorf("%d bytes are missing on a single disk", got)
 	}

@@ -34,6 +34,8 @@ type ProcessList struct {
 	Formation   map[cluster.ProcessType]int         `json:"formation"`
 	Processes   map[cluster.ProcessType]ProcessInfo `json:"processes"`
 	Allocations []AllocationInfo                    `json:"allocations"`
+	// Room is set only by Processes. It omits the process types with volumes, which have a single replica.
+	Room map[cluster.ProcessType]int `json:"room,omitempty" doc:"How many more replicas would fit; only for those who may list nodes"`
 	// Unplaced are the replicas that should be started and fit nowhere, and why.
 	Unplaced []cluster.Unplaced `json:"unplaced,omitempty"`
 	// Avoided lists the nodes that get no new replicas of a process type for now.

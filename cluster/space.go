@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"math/bits"
 	"slices"
 
@@ -124,20 +125,14 @@ func gigabytes(n int64) float64 { return float64(n) / (1 << 30) }
 // RestoreBytes returns the space that the restore of a database with sizeBytes of data takes, including its log.
 func RestoreBytes(sizeBytes int64) int64 { return sizeBytes + sizeBytes/4 + 256<<20 }
 
-// MissingForRestore is MissingSpace for the restore of a database.
-func MissingForRestore(spaces []Space, sizeBytes int64) int64 {
-	return MissingSpace(spaces, RestoreBytes(sizeBytes))
-}
-
-// MissingSpace returns the space that a node lacks for sizeBytes of files in a volume. In doubt it assumes the roomiest
-// file system, because a refusal must be certain, and a copy that fills the disk is discarded.
-func MissingSpace(spaces []Space, sizeBytes int64) int64 {
+// FreeForVolumes returns the bytes that new volumes can take on a node with these file systems. In doubt it assumes the
+// roomiest one, and without any it has no limit, because a refusal must be certain.
+func FreeForVolumes(spaces []Space) int64 {
 	if len(spaces) == 0 {
-		return 0
+		return math.MaxInt64
 	}
 	if i := slices.IndexFunc(spaces, func(s Space) bool { return s.VolumesFreeBytes > 0 }); i >= 0 {
-		return max(0, sizeBytes-spaces[i].VolumesFreeBytes)
+		return spaces[i].VolumesFreeBytes
 	}
-	roomiest := slices.MaxFunc(spaces, func(a, b Space) int { return cmp.Compare(a.FreeBytes, b.FreeBytes) })
-	return max(0, sizeBytes-roomiest.FreeBytes)
+	return slices.MaxFunc(spaces, func(a, b Space) int { return cmp.Compare(a.FreeBytes, b.FreeBytes) }).FreeBytes
 }

@@ -38,6 +38,13 @@ var filters = []filter{
 	{"short of CPU", func(h *host, d demand) bool { return d.CPUMilli == 0 || d.CPUMilli <= h.freeCPU() }, func(h *host, d demand) string {
 		return fmt.Sprintf("%dm CPU free, needs %dm", max(0, h.freeCPU()), d.CPUMilli)
 	}},
+	{"short of disk space", admitsData, explainData},
+}
+
+func admitsData(h *host, d demand) bool { return d.diskBytes == 0 || d.diskBytes <= h.freeDisk }
+
+func explainData(h *host, d demand) string {
+	return fmt.Sprintf("lacks %s of disk space", format.Bytes(d.diskBytes-h.freeDisk))
 }
 
 func says(text string) func(*host, demand) string {

@@ -1,7 +1,9 @@
 package scheduler
 
 import (
+	"math"
 	"slices"
+	"sort"
 	"strings"
 
 	"paas/cluster"
@@ -66,39 +68,53 @@ func (p *pass) fill(v *appView, g *group) {
 	}
 }
 
-// NoRoomFor says, node by node, why none has room for a process in place of all that app runs now; nil if
-// one has. node is the only one that counts; "" means any.
-func NoRoomFor(s *cluster.State, app cluster.AppName, proc cluster.Process, node cluster.NodeID) []string {
-	w := newWorld(s)
-	for a := range s.AllocationsOf(app) {
-		release, err := s.Release(app, a.Release)
-		if i, known := w.byID[a.Node]; known && err == nil && a.Live() {
-			w.release(i, w.demandOf(release, a.Type))
-		}
-	}
-	hosts := slices.DeleteFunc(w.hosts, func(h host) bool { return node != "" && h.node.ID != node })
-	d := w.demandOfProcess(proc, "")
-	if slices.ContainsFunc(hosts, func(h host) bool { return refused(&h, d) == nil }) {
+// Room returns how many more replicas of each process type of an app would fit, each type on its own. It omits the types
+// with volumes. It agrees with Fit, but takes no time for each replica.
+func Room(s *cluster.State, app *cluster.App) map[cluster.ProcessType]int {
+	p := &pass{state: s, world: newWorld(s)}
+	v, ok := p.view(app)
+	if !ok || v.target == nil {
 		return nil
 	}
-	return explainHosts(hosts, d, nil)
+	p.freeExcess(v)
+	room := map[cluster.ProcessType]int{}
+	for _, g := range v.groups {
+		if !g.removed && len(g.volumes) == 0 {
+			p.needs = nil
+			p.fill(v, g)
+			room[g.typ] = max(0, min(p.world.roomFor(g)-len(p.needs), cluster.MaxReplicas-len(g.slots)))
+		}
+	}
+	return room
 }
 
-// NoRoomForAll returns why a node cannot take one more replica of all processes together, or nil if it can.
-func NoRoomForAll(s *cluster.State, procs []cluster.Process, node cluster.NodeID) []string {
-	w := newWorld(s)
-	i, known := w.byID[node]
-	if !known {
-		return NoRoomFor(s, "", cluster.Process{}, node)
-	}
-	for _, proc := range procs {
-		d := w.demandOfProcess(proc, "")
-		if refused(&w.hosts[i], d) != nil {
-			return explainHosts(w.hosts[i:i+1], d, nil)
+// roomFor counts the further replicas of g that the filters and the zone rule allow.
+func (w *world) roomFor(g *group) (total int) {
+	spread, fits, ceiling := w.spreadFor(g), make([]int, len(w.zones)), math.MaxInt
+	for i, z := range w.zones {
+		for _, h := range z.hosts {
+			fits[i] += w.hosts[h].roomFor(g.demand)
 		}
-		w.reserve(i, d)
+		if has, live := spread.inZone[z.name]; live {
+			ceiling = min(ceiling, has+fits[i]+maxSkew)
+		}
 	}
-	return nil
+	for i, z := range w.zones {
+		if has, live := spread.inZone[z.name]; live {
+			fits[i] = min(fits[i], max(0, ceiling-has))
+		}
+		total += fits[i]
+	}
+	return total
+}
+
+// roomFor counts how often d passes the filters on h.
+func (h *host) roomFor(d demand) int {
+	filled := *h
+	return sort.Search(cluster.MaxReplicas, func(n int) bool {
+		filled.reserved = h.reserved.Add(cluster.Reservation{MemoryBytes: int64(n) * d.MemoryBytes, CPUMilli: int64(n) * d.CPUMilli})
+		return refused(&filled, d) != nil
+	})
 }
 
 // StandbyNode chooses the host for the standby of a database on primary: the freest one with room, in another zone

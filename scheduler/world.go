@@ -31,18 +31,20 @@ type host struct {
 	zone     *zone // nil if the node is not schedulable
 	reserved cluster.Reservation
 	worked   time.Time // when a replica last became healthy there
+	freeDisk int64     // in bytes; only Admit sets it
 }
 
 // demand has the requirements of one replica.
 type demand struct {
 	cluster.Reservation
-	arch     string
-	variants []cluster.Image // the image for further architectures
-	pin      cluster.NodeID  // where the data of its volumes is; "" is anywhere
-	pinned   string          // describes pin for users
-	where    []cluster.Constraint
-	level    int // the lowest feature level of a node, for runs
-	options  int // likewise, for container options and files
+	arch      string
+	variants  []cluster.Image // the image for further architectures
+	pin       cluster.NodeID  // where the data of its volumes is; "" is anywhere
+	pinned    string          // describes pin for users
+	where     []cluster.Constraint
+	level     int   // the lowest feature level of a node, for runs
+	options   int   // likewise, for container options and files
+	diskBytes int64 // for new data; only Admit sets it
 }
 
 func newWorld(s *cluster.State) *world {

@@ -104,7 +104,8 @@ func (s *Server) assembleData(c Config, deployer *deploy.Deployer, sessions *mes
 		Reports: reports, Spaces: spaces, ServerName: c.Name, Dial: c.Overrides.Dial,
 		Folder: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})
 	s.volumes = volumes.New(s.Plane, volumes.Config{Backups: s.backups, Sessions: sessions, Reports: reports, Spaces: spaces})
-	s.databases = databases.New(s.Plane, databases.Config{Deployer: deployer, Sessions: sessions, Backups: s.backups, Volumes: s.volumes})
+	s.databases = databases.New(s.Plane, databases.Config{Deployer: deployer, Sessions: sessions, Backups: s.backups,
+		Volumes: s.volumes, Spaces: spaces})
 	s.volumes.RestoreDatabasesWith(s.databases)
 }
 

@@ -101,3 +101,8 @@ func (r *Recipe) FindPlan(name string) (Plan, error) {
 func (r *Recipe) Plans() []Plan {
 	return slices.Clone(plans[slices.IndexFunc(plans, func(p Plan) bool { return p.Name == SmallestPlan(r.Kind) }):])
 }
+
+// Size returns a process that takes as much room as a database with the plan.
+func (p Plan) Size() *cluster.Process {
+	return &cluster.Process{MemoryBytes: p.MemoryBytes, CPUMilli: cluster.DefaultCPUMilli}
+}

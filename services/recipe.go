@@ -60,6 +60,8 @@ type Recipe struct {
 	Signal string
 	// Every is the time between two full backups.
 	Every time.Duration
+	// VerbatimBackup is set if a restore writes a full backup to the volume as it is. A dump can be larger than its data.
+	VerbatimBackup bool
 	// Sync is set if commits can wait for a standby, and Cache if a full server can evict old data.
 	Sync, Cache bool
 	// Common comes before each of Scripts.

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/server/control"
@@ -32,6 +33,9 @@ func (s *processService) Processes(ctx context.Context, name cluster.AppName) (*
 		return nil, err
 	}
 	list := s.list(st, app)
+	if rest.ActorFrom(ctx).May(cluster.RoleViewer, "") {
+		list.Room = scheduler.Room(st, app)
+	}
 	for i := range list.Allocations {
 		a := &list.Allocations[i]
 		a.Observed.Reason = s.fleet.CrashLogs().Explain(ctx, app.Name, a.ID, a.Observed.Reason)

@@ -27,7 +27,7 @@ type scaledProcess struct {
 	Type     cluster.ProcessType
 	Quantity int
 	Size     string
-	Room     string             // "" if the visitor may not see the nodes
+	Room     string             // "" if api.ProcessList.Room omits the type
 	Auto     *api.AutoscaleInfo // nil if scaled manually
 	Stopped  bool               // Quantity replicas start when it is resumed
 }
@@ -39,11 +39,9 @@ func showScale(ctx context.Context, v *web.Visit) (*web.View, error) {
 	}
 	var list *api.ProcessList
 	var auto []api.AutoscaleInfo
-	var nodes []api.NodeInfo
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) { list, err = v.API.Processes(ctx, a.Name); return err })
 	g.Go(func() (err error) { auto, err = v.API.Autoscales(ctx, a.Name); return err })
-	g.Go(func() (err error) { nodes, err = v.API.Nodes(ctx); return web.IgnoreForbidden(err) })
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
@@ -52,7 +50,7 @@ func showScale(ctx context.Context, v *web.Visit) (*web.View, error) {
 		if t == cluster.ProcessRelease || list.Processes[t].Job != nil {
 			continue
 		}
-		p.Types = append(p.Types, scaledOf(t, list.Processes[t], auto, nodes))
+		p.Types = append(p.Types, scaledOf(t, list, auto))
 	}
 	if len(p.Types) > 0 {
 		p.Heading, p.Line = humanize.Capital(humanize.Replicas(a.Wanted)),
@@ -66,7 +64,8 @@ func showScale(ctx context.Context, v *web.Visit) (*web.View, error) {
 	return page, nil
 }
 
-func scaledOf(t cluster.ProcessType, info api.ProcessInfo, auto []api.AutoscaleInfo, nodes []api.NodeInfo) scaledProcess {
+func scaledOf(t cluster.ProcessType, list *api.ProcessList, auto []api.AutoscaleInfo) scaledProcess {
+	info := list.Processes[t]
 	s := scaledProcess{Type: t, Quantity: info.Quantity, Stopped: info.Stopped, Size: format.Bytes(info.MemoryBytes) + " of memory each"}
 	if r := info.ReservedBytes; r > 0 && r != info.MemoryBytes {
 		s.Size = fmt.Sprintf("up to %s of memory each, %s reserved", format.Bytes(info.MemoryBytes), format.Bytes(r))
@@ -76,28 +75,13 @@ func scaledOf(t cluster.ProcessType, info api.ProcessInfo, auto []api.AutoscaleI
 			s.Auto = &auto[i]
 		}
 	}
-	room := roomFor(&info.Process, nodes)
-	if len(nodes) > 0 {
+	if room, known := list.Room[t]; known {
 		s.Room = fmt.Sprintf("The cluster has capacity for %d more.", room)
 		if room == 0 {
-			s.Room = "No capacity for more replicas: all nodes are full."
+			s.Room = "The cluster has no capacity for more replicas."
 		}
 	}
 	return s
-}
-
-// roomFor counts the further replicas of a process that fit into the memory of all nodes.
-func roomFor(p *cluster.Process, nodes []api.NodeInfo) int {
-	need, room := max(p.MemoryBytes, 1), 0
-	if p.ReservedBytes > 0 {
-		need = p.ReservedBytes
-	}
-	for i := range nodes {
-		if n := &nodes[i]; n.Schedulable() && !n.Reserved() && p.RefusedBy(&n.Node) == nil {
-			room += int(max(0, n.MemoryBytes-n.ReservedBytes) / need)
-		}
-	}
-	return room
 }
 
 func scale(ctx context.Context, v *web.Visit) (string, error) {

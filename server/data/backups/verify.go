@@ -13,6 +13,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/scheduler"
 	"paas/server/control"
 	"paas/server/data/archive"
 	"paas/server/data/archive/chunk"
@@ -128,7 +129,8 @@ func (r *Restoration) checkDatabase(ctx context.Context) (string, error) {
 		return "", err
 	}
 	defer end()
-	if cluster.MissingForRestore(r.spaces(node), r.replicator.ContentBytes(ctx, r.pieces[0])) > 0 && r.pieces[0].Chunked {
+	need := scheduler.Need{On: node, DiskBytes: cluster.RestoreBytes(r.replicator.ContentBytes(ctx, r.pieces[0]))}
+	if _, short := scheduler.Admit(st, r.spaces, need); short != nil && r.pieces[0].Chunked {
 		return fmt.Sprintf("only checksums were tested, because node %s has no room for a trial restore", control.NodeName(st, node)), errNoTrial
 	}
 	return r.Load(ctx, node, mesh.Assignment{App: app.Name, Release: release.Version, Image: release.Image})

@@ -7,6 +7,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
+	"paas/scheduler"
 	"paas/server/control"
 	"paas/server/data/backups"
 	"paas/server/data/nodeio"
@@ -21,6 +22,7 @@ type Config struct {
 	Sessions *mesh.SessionServer
 	Backups  *backups.Manager
 	Volumes  *volumes.Manager
+	Spaces   scheduler.Spaces
 }
 
 // Manager manages databases and links. It is safe for concurrent use.
@@ -29,6 +31,7 @@ type Manager struct {
 	nodes       nodeio.Client
 	backups     *backups.Manager
 	volumes     *volumes.Manager
+	spaces      scheduler.Spaces
 	writeChecks writecheck.Results // while this server leads
 	states      sync.Map           // *serviceState by the service's name
 	// creations lets one request at a time create a service of a name, so that none undoes the work of another.
@@ -39,7 +42,7 @@ type Manager struct {
 // New returns a Manager. It starts nothing.
 func New(p *control.Plane, c Config) *Manager {
 	return &Manager{Deployer: c.Deployer, nodes: nodeio.Client{Plane: p, Sessions: c.Sessions}, backups: c.Backups,
-		volumes: c.Volumes, creations: deploy.NewQueue()}
+		volumes: c.Volumes, spaces: c.Spaces, creations: deploy.NewQueue()}
 }
 
 // Part returns the loops, API services and metrics for databases and links.

@@ -46,6 +46,9 @@ func (s *Manager) restore(ctx context.Context, r *control.Report, in api.CreateS
 	} else if source.Connections != 0 {
 		r.Warn(fmt.Sprintf("%s gets the connection limit of plan %s, not the %d of %s", in.Name, in.Plan, source.Connections, in.From))
 	}
+	if in.Node, err = s.nodeForRestore(ctx, in, backup); err != nil {
+		return nil, err
+	}
 	if s.Store.State().Settings().FeatureLevel >= cluster.LevelRecovery {
 		return s.beginRestore(ctx, r, in, backup)
 	}

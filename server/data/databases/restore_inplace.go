@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"paas/cluster"
@@ -21,16 +20,24 @@ import (
 func (s *Manager) RestoreNeeds(st *cluster.State, v *cluster.Volume) (sizeBytes int64, err error) {
 	process := backups.RestoreProcess() // a small database uses only a part of that limit
 	process.MemoryBytes = min(process.MemoryBytes, planOf(st, v.App).MemoryBytes)
-	if reasons := scheduler.NoRoomFor(st, "", process, v.Node); reasons != nil {
+	if _, short := scheduler.Admit(st, nil, scheduler.Need{Process: &process, On: v.Node}); short != nil {
 		return 0, cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "there is no room to restore %s while it runs", v.App).
-			Because("%s", strings.Join(reasons, "; ")).WithDetails("stop an app on that node for now", "paas nodes")
+			Because("%s", short.Reason).WithDetails("stop an app on that node for now", "paas nodes")
 	}
-	if m := s.stateOf(v.App).measured.Load(); m != nil {
+	return s.MeasuredBytes(v.App), nil
+}
+
+// MeasuredBytes returns the size of a database's data at its last measurement, or 0.
+func (s *Manager) MeasuredBytes(name cluster.AppName) (sizeBytes int64) {
+	if s.Store.State().LookupApp(name) == nil {
+		return 0
+	}
+	if m := s.stateOf(name).measured.Load(); m != nil {
 		if i := slices.Index(m.Names, metric.ServiceSize); i >= 0 {
 			sizeBytes = int64(m.Values[i])
 		}
 	}
-	return sizeBytes, nil
+	return sizeBytes
 }
 
 // AwaitOpen waits until apps can log in to a database whose volume was replaced.

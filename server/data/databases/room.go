@@ -2,10 +2,14 @@ package databases
 
 import (
 	"cmp"
+	"context"
 	"strings"
 
+	"paas/api"
 	"paas/cluster"
 	"paas/scheduler"
+	"paas/server/control"
+	"paas/server/data/backups"
 	"paas/services"
 	"paas/store/command"
 )
@@ -25,13 +29,40 @@ func RoomFor(st *cluster.State, name cluster.AppName, service cluster.Service, p
 
 // roomOn refuses a plan that does not fit on a node, or with "" on any.
 func roomOn(st *cluster.State, name cluster.AppName, plan services.Plan, node cluster.NodeID) error {
-	reasons := scheduler.NoRoomFor(st, name, cluster.Process{MemoryBytes: plan.MemoryBytes, CPUMilli: cluster.DefaultCPUMilli}, node)
-	if reasons == nil {
+	_, short := scheduler.Admit(st, nil, scheduler.Need{Process: plan.Size(), On: node, Replaces: name})
+	if short == nil {
 		return nil
 	}
 	return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node has room for plan %s; nothing was changed",
-		plan).Because("%s", strings.Join(reasons, "; ")).
+		plan).Because("%s", short.Reason).
 		WithFlags("choose a smaller one of "+services.Plans(), "plan=PLAN")
+}
+
+// nodeForRestore returns in.Node, or another node if that is "", with the disk space for a backup. It leaves all other
+// refusals to createCommand.
+func (s *Manager) nodeForRestore(ctx context.Context, in api.CreateService, backup *backups.Restoration) (string, error) {
+	recipe, err := services.Find(in.Kind)
+	if err != nil {
+		return "", err
+	}
+	plan, err := recipe.FindPlan(in.Plan)
+	if err != nil {
+		return "", err
+	}
+	need := scheduler.Need{Process: plan.Size(), DiskBytes: s.volumes.RestoredBytes(ctx, backup.ArchiveID(), backup.Moment())}
+	st := s.Store.State()
+	if in.Node != "" {
+		if need.On, err = control.NodeNamed(st, in.Node); err != nil {
+			return "", err
+		}
+	}
+	switch nodes, short := scheduler.Admit(st, s.spaces, need); {
+	case short != nil && short.Disk:
+		return "", short.Refuse(cluster.Conflict("volume_node", backups.NotRestored))
+	case short == nil && need.DiskBytes > 0:
+		return string(nodes[0]), nil
+	}
+	return in.Node, nil
 }
 
 // CheckRollback calls RoomFor if a rollback gives a service an earlier plan. It also refuses a release that lacks an

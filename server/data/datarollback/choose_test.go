@@ -96,12 +96,3 @@ func TestOnlyTheMainDatabasesAreRolledBackByDefault(t *testing.T) {
 		}
 	}
 }
-
-func TestARestoreNeedsRoomForTheDataAndItsLog(t *testing.T) {
-	spaces := []cluster.Space{{FreeBytes: 1}, {FreeBytes: 1 << 30}}
-	for size, want := range map[int64]int64{0: 0, 512 << 20: 0, 1 << 30: 512 << 20} {
-		if got := cluster.MissingForRestore(spaces, size); got != want || cluster.MissingForRestore(nil, size) != 0 {
-			t.Errorf("%d bytes lack %d, want %d", size, got, want)
-		}
-	}
-}

@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/scheduler"
 	"paas/server/control"
 	"paas/server/deploy/datarefs"
 	"paas/server/deploy/releaseplan"
@@ -27,8 +28,8 @@ type plan struct {
 	change  change
 	preview *api.Preview
 	begin   command.BeginDataRollback
-	// needs has the bytes that are restored on each node.
-	needs map[cluster.NodeID]int64
+	// needs has the data that is restored.
+	needs []scheduler.Need
 }
 
 func (m *Manager) Preview(ctx context.Context, name cluster.AppName, in api.PreviewRequest) (*api.Preview, error) {
@@ -51,7 +52,7 @@ func (m *Manager) plan(ctx context.Context, name cluster.AppName, in api.DataRol
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{Manager: m, st: st, app: app, history: historyOf(st, name), needs: map[cluster.NodeID]int64{},
+	p := &plan{Manager: m, st: st, app: app, history: historyOf(st, name),
 		begin: command.BeginDataRollback{By: m.By(ctx), App: name, ID: "preview", IfLatest: app.Latest}}
 	if err := cmp.Or(command.Authorize(st, p.begin), command.CheckLevel(st, p.begin), p.checkApp()); err != nil {
 		return nil, err
@@ -289,10 +290,10 @@ func (p *plan) checkRoom(v *cluster.Volume) error {
 
 // reserveSpace returns an error unless a replacement of v fits on its node, along with all earlier ones.
 func (p *plan) reserveSpace(v *cluster.Volume, sizeBytes int64) error {
-	p.needs[v.Node] += sizeBytes
-	if missing := cluster.MissingSpace(p.config.Spaces(v.Node), p.needs[v.Node]); missing > 0 {
-		return refused().Because("node %s lacks %s of disk space for a second copy of %s's volume %s", control.NodeName(p.st, v.Node),
-			format.Bytes(missing), v.App, v.Name).WithHint(cluster.FreeSpaceAdvice)
+	what := fmt.Sprintf("a second copy of %s's volume %s", v.App, v.Name)
+	p.needs = append(p.needs, scheduler.Need{For: what, On: v.Node, DiskBytes: sizeBytes})
+	if _, short := scheduler.Admit(p.st, p.config.Spaces, p.needs...); short != nil {
+		return short.Refuse(refused())
 	}
 	return nil
 }

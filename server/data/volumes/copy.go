@@ -59,10 +59,8 @@ func (m *Manager) planCopy(
 		err = m.planMove(ctx, st, &begin, source)
 		return begin, nil, err
 	}
-	if in.Action == api.CopyClone {
-		if err := m.checkSpace(ctx, st, begin.Node, source); err != nil {
-			return begin, nil, err
-		}
+	if err := m.checkSpace(ctx, st, &begin, st.VolumeByID(app, begin.Copy.Source)); err != nil {
+		return begin, nil, err
 	}
 	return begin, backup, m.CheckConnected(st, begin.Node, st.VolumeByID(app, begin.Copy.Source))
 }

@@ -28,6 +28,8 @@ type Databases interface {
 	RestoreService(ctx context.Context, r *control.Report, v *cluster.Volume) CopyResult
 	// Reopen returns when apps can log in to a running database whose data was replaced.
 	Reopen(ctx context.Context, name cluster.AppName) error
+	// MeasuredBytes returns the size of a database's data; 0 means unknown.
+	MeasuredBytes(name cluster.AppName) int64
 }
 
 // Manager copies, moves and restores volumes while this server leads. It is safe for concurrent use.

@@ -34,7 +34,7 @@ func (m *Manager) planMove(ctx context.Context, st *cluster.State, begin *comman
 	if err != nil {
 		return err
 	}
-	return m.checkSpace(ctx, st, begin.Node, all...)
+	return m.checkSpace(ctx, st, begin, all...)
 }
 
 // moveVolumes makes one attempt at a live move.

@@ -2,7 +2,6 @@ package volumes
 
 import (
 	"cmp"
-	"strings"
 
 	"paas/api"
 	"paas/cluster"
@@ -55,7 +54,7 @@ func roomForMove(st *cluster.State, node cluster.NodeID, all ...*cluster.Volume)
 	if node == "" || node == all[0].Node {
 		return refused.Because("it is already on %s, and no other node was given", control.NodeName(st, all[0].Node))
 	}
-	var running []cluster.Process
+	var running []scheduler.Need
 	counted := map[cluster.ProcessRef]bool{}
 	for _, v := range all {
 		for _, a := range v.Attachments() {
@@ -64,16 +63,17 @@ func roomForMove(st *cluster.State, node cluster.NodeID, all ...*cluster.Volume)
 				continue
 			}
 			process := releaseplan.ProcessesOf(st, app.Name, app.Current)[a.Process]
-			if reasons := scheduler.NoRoomFor(st, "", process, node); reasons != nil {
-				return refused.Because("%s", strings.Join(reasons, "; "))
+			need := scheduler.Need{Process: &process, On: node}
+			if _, short := scheduler.Admit(st, nil, need); short != nil {
+				return short.Refuse(refused)
 			}
 			if ref := (cluster.ProcessRef{App: app.Identity(), Type: a.Process}); !counted[ref] && app.Quantity(a.Process) > 0 {
-				counted[ref], running = true, append(running, process)
+				counted[ref], running = true, append(running, need)
 			}
 		}
 	}
-	if reasons := scheduler.NoRoomForAll(st, running, node); reasons != nil {
-		return refused.Because("its %d replicas do not fit together: %s", len(running), strings.Join(reasons, "; "))
+	if _, short := scheduler.Admit(st, nil, running...); short != nil {
+		return refused.Because("its %d replicas do not fit together: %s", len(running), short.Reason)
 	}
 	return nil
 }

@@ -39,6 +39,9 @@ func (m *Manager) RestoreElsewhere(
 	if begin.Node, err = nodeForCopy(st, from, api.CopyVolume{Action: api.CopyRestore, Node: string(node)}); err != nil {
 		return err
 	}
+	if err := m.checkSpace(ctx, st, &begin); err != nil {
+		return err
+	}
 	_, err = m.FollowCopy(ctx, r, begin, func() {})
 	return err
 }

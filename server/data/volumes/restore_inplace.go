@@ -89,6 +89,9 @@ func (m *Manager) planInPlace(
 	if err := cmp.Or(err, m.CheckConnected(st, begin.Node, st.VolumeByID(name, begin.Copy.Source))); err != nil {
 		return begin, err
 	}
+	if err := m.checkSpace(ctx, st, &begin, st.VolumeByID(name, begin.Copy.Source)); err != nil {
+		return begin, err
+	}
 	// Without a log, this would make the damaged data the latest backup, which a second attempt would restore.
 	if _, recipe, err := nodeio.ServiceIn(st, name); err == nil && recipe.Has(services.Log) {
 		m.backups.SaveLast(ctx, name)

@@ -9,26 +9,45 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/cluster/format"
-	"paas/server/control"
+	"paas/scheduler"
+	"paas/server/data/backups"
+	"paas/services"
+	"paas/store/command"
 )
 
 // measureTime limits the listing of a volume, which takes a call for each directory.
 const measureTime = 2 * time.Second
 
-// checkSpace refuses a node that lacks the disk space for copies of all volumes.
-func (m *Manager) checkSpace(ctx context.Context, st *cluster.State, node cluster.NodeID, all ...*cluster.Volume) error {
-	var total int64
-	for _, v := range all {
-		size, _ := m.listedBytes(ctx, v) // only a lower bound justifies a refusal
-		total += size
+// checkSpace refuses a copy whose node lacks the disk space for its backup or its sources, which may be nil. Only a lower
+// bound of their size justifies that.
+func (m *Manager) checkSpace(ctx context.Context, st *cluster.State, begin *command.BeginCopy, sources ...*cluster.Volume) error {
+	c, refusal := begin.Copy, "nothing was copied"
+	need := scheduler.Need{For: "volume " + string(c.From), On: begin.Node}
+	if len(c.Volumes) > 0 {
+		need.For = cluster.VolumeList(c.Volumes)
 	}
-	if missing := cluster.MissingSpace(m.spaces(node), total); missing > 0 {
-		return cluster.Conflict("volume_node", "nothing was copied").Because("node %s lacks %s of disk space for %s",
-			control.NodeName(st, node), format.Bytes(missing), cluster.VolumeList(cluster.VolumeNames(all))).
-			WithHint(cluster.FreeSpaceAdvice)
+	if c.Archive != "" {
+		need.DiskBytes, refusal = m.RestoredBytes(ctx, c.Archive, c.Moment), backups.NotRestored
+	}
+	for _, v := range sources {
+		size, _ := m.listedBytes(ctx, v) // a part of the files is a lower bound too
+		need.DiskBytes += size
+	}
+	if _, short := scheduler.Admit(st, m.spaces, need); short != nil {
+		return short.Refuse(cluster.Conflict("volume_node", "%s", refusal))
 	}
 	return nil
+}
+
+// RestoredBytes returns the least that the restore of a moment writes; 0 means unknown. A zero moment is the latest.
+func (m *Manager) RestoredBytes(ctx context.Context, id cluster.ArchiveID, moment time.Time) int64 {
+	size := m.backups.BackupBytes(ctx, cluster.DataPoint{Archive: id, Moment: moment})
+	if x := m.Store.State().Archive(id); x != nil && x.Service != nil {
+		if recipe, err := services.Find(x.Service.Kind); err != nil || !recipe.VerbatimBackup {
+			return min(size, m.databases.MeasuredBytes(x.App))
+		}
+	}
+	return size
 }
 
 // listedBytes adds up the files of v, which may be nil, or those that it could list within measureTime.
