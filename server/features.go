@@ -24,6 +24,7 @@ import (
 	"paas/server/deploy/datarefs"
 	"paas/server/deploy/pipeline"
 	"paas/server/deploy/registries"
+	"paas/server/deploy/tempcopy"
 	"paas/server/fleet"
 	"paas/server/fleet/nodecheck"
 	"paas/server/fleet/upgrade"
@@ -62,7 +63,7 @@ func (s *Server) assemble(c Config, began time.Time) error {
 	s.auth = auth.New(p, auth.Config{Passwords: passwords})
 	runner := runs.New(p, runs.Config{Assigner: s.fleet.Assigner(), OneOffs: s.fleet.OneOffs(), Node: sessions.Node})
 	s.assembleData(c, deployer, sessions)
-	temporary = children.New(p, s.databases)
+	temporary = children.New(p, s.databases, s.tempCopies)
 	manager := apps.New(p, apps.Config{Deployer: deployer, Builds: pool, Git: s.git, Databases: s.databases, Fleet: s.fleet, Runs: runner,
 		Backups: s.backups, Passwords: passwords, Node: sessions.Node, Metrics: s.observer.Metrics().Metrics})
 	s.upgrades = upgrade.New(p, upgrade.Config{Dir: s.layout.upgrade(), Keys: c.ReleaseKeys, Peers: s.peers,
@@ -107,6 +108,7 @@ func (s *Server) assembleData(c Config, deployer *deploy.Deployer, sessions *mes
 	s.databases = databases.New(s.Plane, databases.Config{Deployer: deployer, Sessions: sessions, Backups: s.backups,
 		Volumes: s.volumes, Spaces: spaces})
 	s.volumes.RestoreDatabasesWith(s.databases)
+	s.tempCopies = tempcopy.New(s.Plane, tempcopy.Config{Databases: s.databases, Volumes: s.volumes, Spaces: spaces})
 }
 
 // assembleBase builds the parts on which the other features depend.

@@ -30,8 +30,7 @@ func (s *Server) assembleProjects(
 	manager := projects.New(s.Plane, projects.Config{Deployer: deployer, Databases: s.databases, Jobs: scheduled, SaveLast: s.backups.SaveLast,
 		MarkMigration: rollbacks.MarkMigration, CheckPort: public.CheckOwn,
 		URL: func(host cluster.Hostname) string { return s.WebPorts().URL(host) }})
-	copies := environments.New(s.Plane, environments.Config{Projects: manager, Databases: s.databases,
-		Backups: s.backups, Volumes: s.volumes})
+	copies := environments.New(s.Plane, environments.Config{Projects: manager, Backups: s.backups, Copies: s.tempCopies})
 	commits := gitops.New(s.Plane, gitops.Config{Projects: manager, Environments: copies, Actor: auth.ActorOf, Commit: commit,
 		TempDir: s.layout.tmp()})
 	s.commits = commits

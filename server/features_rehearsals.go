@@ -13,7 +13,7 @@ import (
 
 // assembleRehearsals builds the feature behind rehearse.
 func (s *Server) assembleRehearsals(deployer *deploy.Deployer, sessions *mesh.SessionServer) control.Part {
-	s.rehearsals = rehearsal.New(s.Plane, rehearsal.Config{Deployer: deployer, Databases: s.databases,
+	s.rehearsals = rehearsal.New(s.Plane, rehearsal.Config{Deployer: deployer, Databases: s.databases, Copies: s.tempCopies,
 		Spaces: s.fleet.Spaces().Of, LogWriter: s.observer.LogWriter,
 		Connected: func(id cluster.NodeID) bool { _, err := sessions.Node(id); return err == nil }})
 	return s.rehearsals.Part()

@@ -25,6 +25,7 @@ import (
 	"paas/server/data/volumes"
 	"paas/server/deploy"
 	"paas/server/deploy/rehearsal"
+	"paas/server/deploy/tempcopy"
 	"paas/server/fleet"
 	"paas/server/fleet/upgrade"
 	"paas/server/git"
@@ -57,6 +58,7 @@ type Server struct {
 	volumes     *volumes.Manager
 	backups     *backups.Manager
 	rehearsals  *rehearsal.Manager
+	tempCopies  *tempcopy.Maker
 	git         *githost.Host
 	commits     *gitops.Manager
 	settings    *settings.Manager

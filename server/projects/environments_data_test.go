@@ -75,6 +75,9 @@ func TestARefusedCloneMakesNoBackup(t *testing.T) {
 		h.Must(servertest.ErrorOf(h.Client.UpdateProject(t.Context(), "shop", api.UpdateProject{Protected: new(true)})))
 		developer := h.Invite(api.CreateUser{Name: "ann", Role: cluster.RoleDeveloper})
 		h.WantError(h.RunTask(developer, api.TaskStep{Clone: &request}), cluster.KindForbidden, "")
+		h.LeaveFree(1)
+		h.WantError(h.RunTask(h.Client, api.TaskStep{Clone: &request}), cluster.KindInvalid, "of disk space")
+		h.LeaveFree(1 << 20)
 		request.IfPlan = "0"
 		h.WantError(h.RunTask(h.Client, api.TaskStep{Clone: &request}), cluster.KindConflict, "has changed")
 		if x := h.Server.Store.State().ArchiveOf(v.App, v.Name); x != nil {

@@ -4,20 +4,18 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"sync"
 
 	"golang.org/x/sync/errgroup"
 
-	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/deploy/datarefs"
+	"paas/server/deploy/tempcopy"
 	"paas/store/command"
 )
 
-// Databases creates databases and returns their URLs. *databases.Manager is the implementation.
+// Databases returns the URLs of databases. *databases.Manager is the implementation.
 type Databases interface {
-	CreateService(ctx context.Context, in api.CreateService, send func(api.Progress)) (*api.DeployResult, error)
 	LinkVariables(ctx context.Context, l cluster.Link) (map[string]cluster.Redacted, error)
 }
 
@@ -25,46 +23,25 @@ type Databases interface {
 type Manager struct {
 	*control.Plane
 	databases Databases
-
-	mu       sync.Mutex
-	reserved map[cluster.AppName]bool // names that are about to be created; guarded by mu
+	copies    *tempcopy.Maker
 }
 
 // New returns a Manager.
-func New(p *control.Plane, databases Databases) *Manager {
-	return &Manager{Plane: p, databases: databases, reserved: map[cluster.AppName]bool{}}
-}
-
-// reserveName returns an unused name that no other caller gets before release is called.
-func (m *Manager) reserveName(parent cluster.AppName, suffix string) (name cluster.AppName, release func()) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	name = m.Store.State().ChildName(parent, suffix, func(n cluster.AppName) bool { return m.reserved[n] })
-	m.reserved[name] = true
-	return name, func() {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		delete(m.reserved, name)
-	}
-}
-
-func (m *Manager) create(ctx context.Context, suffix string, child cluster.Child) (*cluster.App, error) {
-	name, release := m.reserveName(child.Parent, suffix)
-	defer release()
-	if _, err := m.Store.Propose(ctx, command.CreateChild{By: m.By(ctx), Name: name, Child: child}); err != nil {
-		return nil, err
-	}
-	return m.Store.State().App(name)
+func New(p *control.Plane, databases Databases, copies *tempcopy.Maker) *Manager {
+	return &Manager{Plane: p, databases: databases, copies: copies}
 }
 
 // TestApp is a deploy.TestAppFunc. The app gets no variable or link of its parent.
 func (m *Manager) TestApp(ctx context.Context, parent *cluster.App, build cluster.BuildID, services []string) (*cluster.App, error) {
 	ctx = control.AsPlatform(ctx)
 	wanted, err := testDatabases(m.Store.State(), parent, services)
+	if err == nil {
+		err = m.place(ctx, "the tests", wanted)
+	}
 	if err != nil {
 		return nil, err
 	}
-	app, err := m.create(ctx, "test", cluster.Child{Parent: parent.Name, Build: build})
+	app, err := m.copies.CreateApp(ctx, "test", cluster.Child{Parent: parent.Name, Build: build})
 	if err != nil {
 		return nil, err
 	}
@@ -81,12 +58,12 @@ type setup struct {
 	config map[string]cluster.Redacted
 	// inherited has the variables of the parent. They still refer to its databases.
 	inherited datarefs.Values
-	// copyData restores new databases from backups, and restored is set if one had a backup.
-	copyData, restored bool
+	// restored is set if a new database had a backup.
+	restored bool
 }
 
 // addDatabases starts the missing databases of a child at the same time, and adds them all to s.
-func (m *Manager) addDatabases(ctx context.Context, s *setup, app *cluster.App, wanted []database) error {
+func (m *Manager) addDatabases(ctx context.Context, s *setup, app *cluster.App, wanted []*database) error {
 	links, urls := make([]cluster.Link, len(wanted)), make([]map[string]cluster.Redacted, len(wanted))
 	restored := make([]bool, len(wanted))
 	g, ctx := errgroup.WithContext(ctx)
@@ -94,7 +71,7 @@ func (m *Manager) addDatabases(ctx context.Context, s *setup, app *cluster.App, 
 		g.Go(func() (err error) {
 			links[i] = d.link
 			links[i].Pool, links[i].Retired = false, false
-			if links[i].To, restored[i], err = m.ensureDatabase(ctx, app, d, s.copyData); err == nil {
+			if links[i].To, restored[i], err = m.ensureDatabase(ctx, app, d); err == nil {
 				urls[i], err = m.databases.LinkVariables(ctx, links[i])
 			}
 			return err

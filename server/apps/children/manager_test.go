@@ -8,11 +8,13 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/control/controltest"
+	"paas/server/deploy/tempcopy"
 	"paas/store/command"
 )
 
@@ -53,8 +55,14 @@ func newShop(t *testing.T) *Manager {
 	controltest.Propose(t, p, command.ChangeConfig{By: by, App: "shop", Set: sealed},
 		command.LinkApp{By: by, App: "shop", To: "db", Variable: "DB", URL: sealed["DB"], Replace: true},
 		command.LinkApp{By: by, App: "shop", To: "backend", Variable: "BACKEND", URL: sealed["BACKEND"], Replace: true})
-	return New(p, databases)
+	controltest.Propose(t, p, command.RegisterNode{By: by, Node: cluster.Node{ID: controltest.NodeID, Name: "a", Zone: "a", Apps: true,
+		MemoryBytes: 1 << 30, CPUMilli: 1000, State: cluster.NodeUp}})
+	return New(p, databases, tempcopy.New(p, tempcopy.Config{Databases: databases, Volumes: smallBackups{}}))
 }
+
+type smallBackups struct{ tempcopy.Volumes }
+
+func (smallBackups) RestoredBytes(context.Context, cluster.ArchiveID, time.Time) int64 { return 1000 }
 
 // summary returns an app's variables and the targets of its links.
 func summary(t *testing.T, m *Manager, app *cluster.App, err error) string {
@@ -159,6 +167,21 @@ func TestAnInheritedLoginIsThatOfTheReviewAppsDatabase(t *testing.T) {
 		app, err := m.ReviewApp(t.Context(), "shop", review)
 		if got := summary(t, m, app, err); !strings.Contains(got, "PGPASSWORD=review PGUSER=app ") {
 			t.Errorf("got %s", got)
+		}
+	})
+}
+
+func TestAReviewAppWhoseDataDoesNotFitIsNotCreated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, by := newShop(t), control.Platform()
+		m.copies = tempcopy.New(m.Plane, tempcopy.Config{Volumes: smallBackups{},
+			Spaces: func(cluster.NodeID) []cluster.Space { return []cluster.Space{{FreeBytes: 999}} }})
+		review := cluster.Review{ID: "1", Head: cluster.ReviewHead{Commit: "abcdef1", Trusted: true}}
+		controltest.Propose(t, m.Plane, command.SetReviews{By: by, App: "shop", Settings: &cluster.ReviewSettings{CopyData: true}},
+			command.RecordReviews{By: by, App: "shop", Heads: map[cluster.ReviewID]cluster.ReviewHead{"1": review.Head}})
+		_, err := m.ReviewApp(t.Context(), "shop", review)
+		if controltest.WantError(t, err, cluster.KindUnplaceable, "unplaceable"); len(m.Store.State().Children("shop")) > 0 {
+			t.Error("it was created")
 		}
 	})
 }

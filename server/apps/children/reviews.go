@@ -7,6 +7,7 @@ import (
 
 	"paas/cluster"
 	"paas/server/deploy/datarefs"
+	"paas/server/deploy/tempcopy"
 	"paas/store/command"
 )
 
@@ -30,18 +31,41 @@ func (m *Manager) ReviewApp(ctx context.Context, parent cluster.AppName, review 
 	}
 	s := setup{config: m.reviewVariables(st, app, review), inherited: datarefs.Values{}}
 	if app.Child.Trusted && from.Reviews != nil {
-		s.copyData = from.Reviews.CopyData
 		if err := m.inherit(ctx, &s, from, review.ID); err != nil {
 			return nil, err
 		}
 	}
-	if err := m.addDatabases(ctx, &s, app, linkedDatabases(st, from, s.inherited)); err != nil {
+	wanted, err := m.placeReviewDatabases(ctx, app, s.inherited)
+	if err != nil {
+		return nil, err
+	}
+	if err := m.addDatabases(ctx, &s, app, wanted); err != nil {
 		return nil, err
 	}
 	if app, err = m.configure(ctx, app, s); err != nil {
 		return nil, err
 	}
 	return app, m.destroyUnlinked(ctx, app)
+}
+
+// placeReviewDatabases returns the databases that a review app needs, and checks that the missing ones fit.
+func (m *Manager) placeReviewDatabases(ctx context.Context, app *cluster.App, inherited datarefs.Values) ([]*database, error) {
+	st := m.Store.State()
+	parent, err := st.App(app.Child.Parent)
+	if err != nil {
+		return nil, err
+	}
+	var missing []*database
+	all := linkedDatabases(st, parent, inherited)
+	for _, d := range all {
+		if app.Child.Trusted && parent.Reviews != nil && parent.Reviews.CopyData {
+			d.Data = tempcopy.BackupOrEmpty
+		}
+		if d.existing(st, app) == "" {
+			missing = append(missing, d)
+		}
+	}
+	return all, m.place(ctx, "the review app", missing)
 }
 
 // reviewVariables returns the variables that describe a review app. They are part of its config, so builds get them too.
@@ -78,7 +102,11 @@ func (m *Manager) ensureReviewApp(ctx context.Context, parent cluster.AppName, r
 	if branch, ok := review.ID.Branch(); ok {
 		suffix = "br-" + branch
 	}
-	return m.create(ctx, suffix, cluster.Child{Parent: parent, Review: review.ID, Trusted: review.Inherits()})
+	child := cluster.Child{Parent: parent, Review: review.ID, Trusted: review.Inherits()}
+	if _, err := m.placeReviewDatabases(ctx, &cluster.App{Child: &child}, nil); err != nil {
+		return nil, err
+	}
+	return m.copies.CreateApp(ctx, suffix, child)
 }
 
 // await waits until done returns true, or at most for limit.

@@ -143,7 +143,7 @@ func TestARefusedRehearsalSaysWhy(t *testing.T) {
 		h.WantError(try(api.RehearseOutbound), cluster.KindConflict, "LEGACY names a database that is not copied")
 		h.Scale("blog", "web", 13)
 		servertest.PassTime(time.Minute)
-		h.WantError(try(api.RehearseIsolated), cluster.KindUnplaceable, "lacks 128 MiB of memory")
+		h.WantError(try(api.RehearseIsolated), cluster.KindUnplaceable, "64 MiB free, needs 128 MiB")
 		h.Must(servertest.ErrorOf(h.Client.Unlink(t.Context(), "blog", "db")))
 		servertest.PassTime(time.Minute)
 		h.WantError(try(api.RehearseIsolated), cluster.KindConflict, "no managed database")

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"paas/api"
@@ -13,18 +12,18 @@ import (
 	"paas/cluster/format"
 	"paas/server/deploy/datarefs"
 	"paas/server/deploy/releaseplan"
+	"paas/server/deploy/tempcopy"
 	"paas/services"
 	"paas/store/command"
 )
 
 // databaseCopy is the temporary copy of a database.
 type databaseCopy struct {
+	tempcopy.Copy
 	// link is the parent's link to original.
 	link     cluster.Link
 	original *cluster.App
-	plan     services.Plan
-	// node is set by placeCopies, and name by createCopies.
-	node cluster.NodeID
+	// name is set by createCopies.
 	name cluster.AppName
 }
 
@@ -52,7 +51,8 @@ func (r *run) chooseCopies() (all []databaseCopy, err error) {
 		if err != nil {
 			return nil, refused().Because("%s has not started", db.Name).WithHint("check its progress: paas status -a " + string(db.Name))
 		}
-		all = append(all, databaseCopy{link: l, original: db, plan: services.PlanOf(*db.Service, release)})
+		all = append(all, databaseCopy{link: l, original: db,
+			Copy: tempcopy.Copy{Of: db.Name, Service: db.Service, Data: tempcopy.Backup, Plan: services.PlanOf(*db.Service, release).Name}})
 	}
 	if !slices.ContainsFunc(all, func(c databaseCopy) bool { return !c.original.Service.Cache }) {
 		return nil, releaseplan.NothingToCopy(r.parent.Name)
@@ -81,7 +81,6 @@ func (r *run) createCopies(ctx context.Context) error {
 	var setup command.ChildSetup
 	for i := range r.copies {
 		c := &r.copies[i]
-		c.name = r.unusedName(r.app.Name, strings.TrimSuffix(string(c.link.Host), ".internal"))
 		if err := r.createCopy(ctx, c); err != nil {
 			return err
 		}
@@ -95,12 +94,8 @@ func (r *run) createCopy(ctx context.Context, c *databaseCopy) error {
 	if r.Store.State().IdentityOf(c.original.Name) != c.original.Identity() {
 		return refused().Because("%s was renamed or destroyed meanwhile", c.original.Name).WithHint("try again")
 	}
-	s, began := c.original.Service, time.Now()
-	in := api.CreateService{Name: c.name, Parent: r.app.Name, Node: string(c.node), Plan: c.plan.Name, From: c.original.Name}
-	if s.Cache {
-		in.From, in.Kind, in.Version, in.Cache = "", s.Kind, s.Version, true
-	}
-	_, err := r.config.Databases.CreateService(ctx, in, func(p api.Progress) {
+	began, owner := time.Now(), tempcopy.Owner{App: r.app.Name, Host: c.link.Host}
+	name, restored, err := r.config.Copies.Create(ctx, &c.Copy, owner, func(p api.Progress) {
 		if p.Kind == api.ProgressWarning {
 			r.report.Warn(p.Text)
 		}
@@ -108,7 +103,7 @@ func (r *run) createCopy(ctx context.Context, c *databaseCopy) error {
 	if err != nil {
 		return err
 	}
-	if s.Cache {
+	if c.name = name; !restored {
 		r.report.Line(fmt.Sprintf("%s is a cache, so its copy is empty", c.original.Name))
 	} else {
 		r.report.Line(fmt.Sprintf("restored %s in %s", c.original.Name, format.Elapsed(time.Since(began))))

@@ -5,19 +5,18 @@ import (
 	"io"
 	"sync"
 
-	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/control/appcache"
 	"paas/server/deploy"
+	"paas/server/deploy/tempcopy"
 	"paas/store/command"
 )
 
-// Databases copies and observes databases. *databases.Manager is the implementation.
+// Databases observes databases, and opens their copies. *databases.Manager is the implementation.
 type Databases interface {
-	CreateService(ctx context.Context, in api.CreateService, send func(api.Progress)) (*api.DeployResult, error)
 	SizeOf(ctx context.Context, name cluster.AppName) (int64, error)
 	ReplaceLogins(ctx context.Context, name cluster.AppName, logins []cluster.Login) error
 	WatchLocks(ctx context.Context, name cluster.AppName, until io.Reader, out io.Writer) error
@@ -27,6 +26,7 @@ type Databases interface {
 type Config struct {
 	Deployer  *deploy.Deployer
 	Databases Databases
+	Copies    *tempcopy.Maker
 	// Spaces returns the file systems of a node, and Connected whether it has a session with this server.
 	Spaces    func(cluster.NodeID) []cluster.Space
 	Connected func(cluster.NodeID) bool

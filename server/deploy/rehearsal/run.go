@@ -97,13 +97,9 @@ func (r *run) prepare(ctx context.Context) (err error) {
 	if err := r.placeCopies(ctx); err != nil {
 		return err
 	}
-	name := r.unusedName(r.parent.Name, "rehearsal")
 	child := cluster.Child{Parent: r.parent.Name,
 		Rehearsal: &cluster.RehearsalRun{ID: r.id, Images: r.Release.Images(), Outbound: r.Outbound}}
-	if _, err := r.Store.Propose(ctx, command.CreateChild{By: r.By(ctx), Name: name, Child: child}); err != nil {
-		return err
-	}
-	r.app, err = r.Store.State().App(name)
+	r.app, err = r.config.Copies.CreateApp(ctx, "rehearsal", child)
 	return err
 }
 
@@ -153,15 +149,7 @@ func (r *run) obstacle() error {
 	if app := st.LookupApp(r.app.Name); app == nil || app.Destroying {
 		return stopped.Because("%s was destroyed", r.app.Name)
 	}
-	for i := range r.copies {
-		node := r.copies[i].node
-		for _, s := range r.config.Spaces(node) {
-			if s.Level == cluster.SpaceFull {
-				return stopped.Because("the disk of %s is %s", control.NodeName(st, node), s).WithHint(cluster.FreeSpaceAdvice)
-			}
-		}
-	}
-	return nil
+	return r.checkDisks(stopped)
 }
 
 // freeRoom stops the replica and destroys the copies. The app stays, because it keeps the images.
@@ -214,10 +202,6 @@ func (r *run) propose(ctx context.Context, commands ...command.Command) error {
 		}
 	}
 	return nil
-}
-
-func (r *run) unusedName(parent cluster.AppName, suffix string) cluster.AppName {
-	return r.Store.State().ChildName(parent, suffix, func(cluster.AppName) bool { return false })
 }
 
 // await waits until done returns true, or at most for removalTime.

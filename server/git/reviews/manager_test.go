@@ -20,6 +20,7 @@ import (
 	"paas/server/control/controltest"
 	"paas/server/deploy"
 	"paas/server/deploy/pipeline"
+	"paas/server/deploy/tempcopy"
 	"paas/server/git/forge"
 	"paas/store/command"
 )
@@ -60,7 +61,7 @@ func newBed(t *testing.T, settings cluster.ReviewSettings) *bed {
 		command.SetReviews{By: control.Platform(), App: "shop", Settings: &settings})
 	b := &bed{t: t, pulls: map[int]forge.PullRequest{}, refs: map[string]string{}, statuses: map[string]forge.State{}}
 	b.access.access = forge.AccessWrite
-	b.Manager = New(p, Config{Prepare: children.New(p, nil).ReviewApp, Deploy: b.runJob,
+	b.Manager = New(p, Config{Prepare: children.New(p, nil, tempcopy.New(p, tempcopy.Config{})).ReviewApp, Deploy: b.runJob,
 		Open: func(cluster.Unit) (Repository, error) { return b, nil }})
 	b.lead()
 	t.Cleanup(func() { b.stop() })

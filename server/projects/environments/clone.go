@@ -17,6 +17,7 @@ import (
 	"paas/project/compose"
 	"paas/server/control"
 	"paas/server/deploy/releaseplan"
+	"paas/server/deploy/tempcopy"
 	"paas/store/command"
 )
 
@@ -124,6 +125,12 @@ func (c *clone) completePlan(ctx context.Context, plan *api.ProjectPlan) error {
 		plan.Notes = append(plan.Notes, api.PlanNote{Text: "the copied data may need the source's " + strings.Join(kept, ", "),
 			Hint: "to keep a secret: --inherit " + kept[0]})
 	}
+	if c.request.CopyData && plan.Verdict != nil && len(plan.Verdict.Unplaced) == 0 {
+		nodeFor := func(s *api.ProjectService) cluster.NodeID { return plan.Verdict.Nodes[s.Name] }
+		if err := c.checkRoom(ctx, copiesOf(c.st, c.source.Name, &c.project, tempcopy.Backup), nodeFor); err != nil {
+			plan.Refusals = append(plan.Refusals, api.PlanNote{Key: "data", Text: control.ErrorLine(err), Hint: hintOf(err)})
+		}
+	}
 	if len(plan.Refusals) > 0 {
 		plan.Verdict = nil
 	}
@@ -198,7 +205,7 @@ func (m *Manager) Clone(ctx context.Context, r *control.Report, in api.CloneProj
 		}
 	}
 	if err == nil && in.CopyData {
-		err = m.copyData(ctx, r, c.source.Name, &c.project, refuseMissing)
+		err = m.copyData(ctx, r, c.source.Name, &c.project, tempcopy.Backup)
 	}
 	if err == nil {
 		err = c.apply(ctx, r)

@@ -7,7 +7,9 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/scheduler"
 	"paas/server/control"
+	"paas/server/deploy/tempcopy"
 	"paas/store/command"
 )
 
@@ -94,31 +96,64 @@ func (m *Manager) backUp(ctx context.Context, r *control.Report, app *cluster.Ap
 	return nil
 }
 
-// missingBackup decides what happens to a volume without a backup: it returns an error, or nil to start it empty.
-type missingBackup func(error) error
+// dataCopy is a database or a volume that a service gets from its original.
+type dataCopy struct {
+	tempcopy.Copy
+	service *api.ProjectService
+	volume  cluster.VolumeName
+}
 
-func refuseMissing(err error) error { return err }
-
-// copyData creates the databases and volumes of p from the backups of a project. It leaves those that exist as they are.
-func (m *Manager) copyData(ctx context.Context, r *control.Report, from cluster.ProjectName, p *api.Project, missing missingBackup) error {
-	st := m.Store.State()
+// copiesOf returns the data that p can get from another project, including what it has already.
+func copiesOf(st *cluster.State, from cluster.ProjectName, p *api.Project, data tempcopy.Data) (all []dataCopy) {
 	members := st.Members(from)
-	for _, s := range p.Services {
-		if members[s.Name] == nil {
+	for i := range p.Services {
+		s := &p.Services[i]
+		app := members[s.Name]
+		if app == nil {
 			continue
 		}
-		for _, v := range volumesWithData(st, members[s.Name], &s, p) {
-			exists, err := m.awaitCopy(ctx, &s, v.Name)
-			if err == nil && !exists {
-				if err = m.findBackup(ctx, members[s.Name], v); err != nil {
-					err = missing(explainMissing(ctx, members[s.Name], v, err))
-				} else {
-					err = m.restore(ctx, r.Prefixed(s.Name), p, &s, v)
-				}
+		for _, v := range volumesWithData(st, app, s, p) {
+			c := tempcopy.Copy{Of: app.Name, Volume: v, Data: data}
+			if s.Database != nil {
+				c.Volume, c.Service, c.Plan = nil, app.Service, s.Database.Plan
 			}
-			if err != nil {
-				return err
-			}
+			all = append(all, dataCopy{c, s, v.Name})
+		}
+	}
+	return all
+}
+
+// checkRoom returns an error unless the missing copies fit on the disks of their services' nodes.
+func (m *Manager) checkRoom(ctx context.Context, copies []dataCopy, nodeFor func(*api.ProjectService) cluster.NodeID) error {
+	var needs []scheduler.Need
+	for _, c := range copies {
+		if hasVolume(m.Store.State(), c.service, c.volume) {
+			continue
+		}
+		if need := m.config.Copies.Need(ctx, &c.Copy); need.DiskBytes > 0 {
+			need.On, need.Process = nodeFor(c.service), nil // the plan of the project has placed the containers
+			needs = append(needs, need)
+		}
+	}
+	return m.config.Copies.Place("the data", nil, needs)
+}
+
+// copyData creates the databases and volumes of p from the backups of a project. It leaves those that exist as they are.
+func (m *Manager) copyData(ctx context.Context, r *control.Report, from cluster.ProjectName, p *api.Project, data tempcopy.Data) error {
+	copies := copiesOf(m.Store.State(), from, p, data)
+	if err := m.checkRoom(ctx, copies, func(s *api.ProjectService) cluster.NodeID { return m.nodeFor(ctx, p, s) }); err != nil {
+		return err
+	}
+	for _, c := range copies {
+		s := c.service
+		exists, err := m.awaitCopy(ctx, s, c.volume)
+		if err == nil && !exists {
+			c.Node = m.nodeFor(ctx, p, s)
+			member := cluster.ProjectMember{Name: p.Name, Service: s.Name, Revision: p.Revision, Adopted: s.Added}
+			_, _, err = m.config.Copies.Create(ctx, &c.Copy, tempcopy.Owner{App: s.App, Member: &member}, r.Prefixed(s.Name))
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
@@ -154,22 +189,6 @@ func (m *Manager) awaitCopy(ctx context.Context, s *api.ProjectService, name clu
 		return (v == nil || v.Copy == nil) && (app == nil || !app.Destroying), nil
 	})
 	return exists, err
-}
-
-func (m *Manager) restore(ctx context.Context, send func(api.Progress), p *api.Project, s *api.ProjectService, from *cluster.Volume) error {
-	member := cluster.ProjectMember{Name: p.Name, Service: s.Name, Revision: p.Revision, Adopted: s.Added}
-	node := m.nodeFor(ctx, p, s)
-	if db := s.Database; db != nil {
-		create := api.CreateService{Name: s.App, From: from.App, Plan: db.Plan, Node: string(node), Project: &member}
-		_, err := m.config.Databases.CreateService(ctx, create, send)
-		return err
-	}
-	if m.Store.State().Members(p.Name)[s.Name] == nil {
-		if _, err := m.Store.Propose(ctx, command.JoinProject{By: m.By(ctx), App: s.App, Member: member, Create: true}); err != nil {
-			return err
-		}
-	}
-	return m.config.Volumes.RestoreElsewhere(ctx, from, s.App, node, send)
 }
 
 // nodeFor returns the node for a service's data: that of its other volumes, or the one on which the plan of p runs it. It

@@ -6,6 +6,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/deploy/tempcopy"
 	"paas/server/projects"
 )
 
@@ -14,17 +15,11 @@ type Backups interface {
 	CheckBackup(ctx context.Context, app cluster.AppName, volume cluster.VolumeName) error
 }
 
-// Volumes restores the backup of a volume into another app.
-type Volumes interface {
-	RestoreElsewhere(ctx context.Context, from *cluster.Volume, to cluster.AppName, node cluster.NodeID, send func(api.Progress)) error
-}
-
 // Config configures a Manager.
 type Config struct {
-	Projects  *projects.Manager
-	Databases projects.Databases
-	Backups   Backups
-	Volumes   Volumes
+	Projects *projects.Manager
+	Backups  Backups
+	Copies   *tempcopy.Maker
 }
 
 // Manager implements api.EnvironmentService.

@@ -11,6 +11,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/deploy/tempcopy"
 	"paas/services"
 	"paas/store/command"
 )
@@ -134,13 +135,7 @@ func (m *Manager) FitReview(ctx context.Context, r *control.Report, p *api.Proje
 	if !copyData {
 		return nil
 	}
-	return m.copyData(ctx, r, parent.Name, p, func(err error) error {
-		if cluster.KindOf(err) != cluster.KindConflict {
-			return err
-		}
-		r.Warn(control.ErrorLine(err) + "; it starts empty")
-		return nil
-	})
+	return m.copyData(ctx, r, parent.Name, p, tempcopy.BackupOrEmpty)
 }
 
 // inheritSecrets gives a trusted service the generated secrets that the settings name.
