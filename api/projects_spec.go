@@ -91,6 +91,8 @@ type ProjectService struct {
 	Added  bool             `json:"-"`
 	// Original is the app that a clone copies. Its settings keep their origins. Only the server sets it.
 	Original *cluster.App `json:"-"`
+	// Restored names the volumes that a clone fills from the backups of Original. Only the server sets it.
+	Restored []cluster.VolumeName `json:"-"`
 	// Templates are further variables of that first release. Only the server sets them.
 	Templates ChangeConfig `json:"-"`
 }

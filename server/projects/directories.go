@@ -113,7 +113,7 @@ func (p *pass) mountImageVolumes(s *service, u *update) error {
 	}
 	for _, v := range all {
 		m := mount{Owner: app.Name, Volume: v.Name, Path: v.Path}
-		s.record(add, "volume", "%s at the image's VOLUME %s, %s", v.Name, v.Path, m.Contents(p.before, app.Name, s.Declaration))
+		s.record(add, "volume", "%s at the image's VOLUME %s, %s", v.Name, v.Path, m.Contents(p.before, app.Name, s.Declaration, p.restoredFrom))
 		err := u.Mount(p.st, app.Name, v, func(c command.CreateVolume) (*cluster.State, error) {
 			err := p.do(c)
 			return p.st, err

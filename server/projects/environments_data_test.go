@@ -36,6 +36,9 @@ func TestACloneMakesTheBackupThatItNeeds(t *testing.T) {
 		if x := h.Server.Store.State().ArchiveOf(v.App, v.Name); x != nil {
 			t.Fatalf("the plan has made the archive %+v", x)
 		}
+		if text := fmt.Sprint(plan.Services); !strings.Contains(text, ", restored from the latest backup of shop-store") {
+			t.Errorf("the plan does not name the origin of the volume: %s", text)
+		}
 		request.IfPlan = plan.ID
 		h.Must(h.RunTask(ann, api.TaskStep{Clone: &request}))
 		copied, err := h.Server.Store.State().Volume("shop-staging-store", "rows")

@@ -167,7 +167,7 @@ func (p *pass) wantedMounts(s *service) (*cluster.MountSet, []api.PlanChange, er
 		}
 		set.All = append(set.All, cluster.ServiceMount{Volume: v.ID, Process: m.Process, Path: m.Path})
 	}
-	if changes := releaseplan.MountChanges(p.before, s.plan.App, s.Declaration, have, want); len(changes) > 0 {
+	if changes := releaseplan.MountChanges(p.before, s.plan.App, s.Declaration, have, want, p.restoredFrom); len(changes) > 0 {
 		return set, changes, nil
 	}
 	return nil, nil, nil
@@ -221,6 +221,16 @@ func (p *pass) releasing(s *service, m mount) (found *service) {
 		}
 	}
 	return found
+}
+
+// restoredFrom returns the app from whose backup a clone fills the volume of m, or "".
+func (p *pass) restoredFrom(m mount) cluster.AppName {
+	for _, s := range p.services {
+		if s.plan.App == m.Owner && slices.Contains(s.Restored, m.Volume) {
+			return s.Original.Name
+		}
+	}
+	return ""
 }
 
 // checkNotShadowed refuses to replace a volume with files. That happens by accident when a mounted directory, which was

@@ -50,7 +50,7 @@ func compare(was, now side) changes {
 		all.record(api.OpChange, "image", "%s → %s", imageName(was.release), imageName(now.release))
 	}
 	all.recordKeys("link", was.links(), now.links())
-	mounts := MountChanges(was.state, was.app.Name, now.release.Declaration, was.mounts, now.mounts)
+	mounts := MountChanges(was.state, was.app.Name, now.release.Declaration, was.mounts, now.mounts, nil)
 	all = append(all, Compare(was.release, now.release, mounts)...)
 	for _, t := range slices.Sorted(maps.Keys(now.release.Processes)) {
 		if old, n := was.app.Scaled(t), now.app.Scaled(t); old != n {

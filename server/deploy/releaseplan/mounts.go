@@ -44,8 +44,16 @@ func (m Mount) Under(st *cluster.State, app cluster.AppName, d *cluster.Declarat
 	return m
 }
 
+// Restores returns the app whose backup will fill the volume of a mount, or "". A nil function means none.
+type Restores func(Mount) cluster.AppName
+
+// RestoredFrom describes data that comes from the backups of an app.
+func RestoredFrom(app cluster.AppName) string {
+	return "restored from the latest backup of " + string(app)
+}
+
 // MountChanges lists how two lists of an app's mounts differ. d is the declaration of the next release, or nil.
-func MountChanges(before *cluster.State, app cluster.AppName, d *cluster.Declaration, was, now []Mount) []api.PlanChange {
+func MountChanges(before *cluster.State, app cluster.AppName, d *cluster.Declaration, was, now []Mount, from Restores) []api.PlanChange {
 	var all changes
 	was = slices.Clone(was)
 	for i, m := range was {
@@ -59,17 +67,19 @@ func MountChanges(before *cluster.State, app cluster.AppName, d *cluster.Declara
 	}
 	for _, m := range now {
 		if !slices.Contains(was, m) {
-			all.record(api.OpAdd, "volume", "%s at %s, %s", m.Volume, m.Path, m.Contents(before, app, d))
+			all.record(api.OpAdd, "volume", "%s at %s, %s", m.Volume, m.Path, m.Contents(before, app, d, from))
 		}
 	}
 	return all
 }
 
 // Contents describes the data that a new mount gives to an app. d may be nil.
-func (m Mount) Contents(before *cluster.State, app cluster.AppName, d *cluster.Declaration) string {
+func (m Mount) Contents(before *cluster.State, app cluster.AppName, d *cluster.Declaration, from Restores) string {
 	text := "empty"
 	if v, err := before.Volume(m.Owner, m.Volume); err == nil && v.Written {
 		text = "with its existing data"
+	} else if from != nil && from(m) != "" {
+		text = RestoredFrom(from(m))
 	} else if d.Container().Seeds(m.Path) {
 		text = "with the local files"
 	}

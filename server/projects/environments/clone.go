@@ -112,7 +112,9 @@ func (c *clone) completePlan(ctx context.Context, plan *api.ProjectPlan) error {
 				plan.Notes = append(plan.Notes, api.PlanNote{Service: s.Name,
 					Text: fmt.Sprintf("volume %s of %s has no backup yet, and is backed up first", v.Name, app.Name)})
 			}
-			showRestore(&plan.Services[i], v)
+			if app.Service != nil { // the line of a mount names its origin itself
+				add("data", releaseplan.RestoredFrom(app.Name))
+			}
 		}
 		if paused := pausedTypes(app, s.CopyOf); len(paused) > 0 {
 			add("paused", strings.ReplaceAll(strings.Trim(fmt.Sprint(paused), "[]"), " ", ", "))
@@ -138,18 +140,6 @@ func (c *clone) completePlan(ctx context.Context, plan *api.ProjectPlan) error {
 	_, _ = fmt.Fprintln(id, plan.ID, c.request.CopyData, slices.Sorted(maps.Keys(c.inherited))) // a hash never fails
 	plan.ID = hex.EncodeToString(id.Sum(nil)[:6])
 	return nil
-}
-
-// showRestore makes a service's plan say that its copy of a volume does not start empty.
-func showRestore(s *api.ServicePlan, from *cluster.Volume) {
-	origin := "restored from the latest backup of " + string(from.App)
-	for i, c := range s.Changes {
-		if start, empty := strings.CutSuffix(c.Text, "empty"); empty && c.Subject == "volume" && strings.HasPrefix(start, string(from.Name)+" at ") {
-			s.Changes[i].Text = start + origin
-			return
-		}
-	}
-	s.Changes = append(s.Changes, api.PlanChange{Op: api.OpAdd, Subject: "data", Text: origin})
 }
 
 func hintOf(err error) string {

@@ -56,6 +56,11 @@ func (m *Manager) describe(ctx context.Context, st *cluster.State, source cluste
 	}
 	for i := range c.project.Services {
 		if s := &c.project.Services[i]; s.Database == nil {
+			for _, v := range c.dataOf(s.Original, s) {
+				if !hasVolume(st, s, v.Name) {
+					s.Restored = append(s.Restored, v.Name)
+				}
+			}
 			if err := c.describeValues(s, newTranslator(hosts)); err != nil {
 				return nil, err
 			}
