@@ -27,7 +27,7 @@ const (
 // ReviewSettings configure the review apps of an app. They are not in paas.toml, because a pull request can change
 // every file.
 type ReviewSettings struct {
-	// Inherit lists the app's variables that trusted review apps get, sorted.
+	// Inherit selects the app's variables that trusted review apps get; see the type Inherit. It is sorted.
 	Inherit []string `json:"inherit,omitempty" maxItems:"200" doc:"Variables of the app that trusted review apps get"`
 	// Max limits the review apps that exist at once; 0 means DefaultMaxReviews.
 	Max int `json:"max,omitempty" doc:"Maximum number of review apps; by default 5"`
@@ -40,12 +40,7 @@ func (r ReviewSettings) Validate() error {
 	if r.Max < 0 || r.Max > MaxReviewApps {
 		return Invalid("reviews", "%d is out of range for the maximum", r.Max).Because("it must be 1 to %d", MaxReviewApps)
 	}
-	for _, key := range r.Inherit {
-		if err := ValidateConfigKey(key); err != nil {
-			return err
-		}
-	}
-	return nil
+	return Inherit(r.Inherit).validateVariables()
 }
 
 // RevokedBy reports whether next takes a variable or the data away from review apps.

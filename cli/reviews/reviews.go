@@ -35,7 +35,7 @@ func Verb() *command.Verb {
 					"With -p, each pull request gets a temporary environment of the whole project, from its own Compose file.\n" +
 					"--inherit then names shared variables, and --copy-data also fills volumes.",
 				Flags: []cli.Flag{
-					&cli.StringSliceFlag{Name: "inherit", Usage: "`KEY`: a variable that trusted review apps get; repeat it, or pass none"},
+					&cli.StringSliceFlag{Name: "inherit", Usage: "`KEY`: a variable or a pattern of variables that trusted review apps get; repeat it, or pass none"},
 					&cli.IntFlag{Name: "max", Value: cluster.DefaultMaxReviews, Usage: "`N`: maximum number of review apps"},
 					&cli.BoolFlag{Name: "copy-data", Usage: "start the databases of trusted review apps from the app's latest backups"},
 					&cli.BoolFlag{Name: "no-copy-data", Usage: "start the databases empty, which is the default"},

@@ -200,6 +200,21 @@ func TestApprovalIsForOneWholeCommit(t *testing.T) {
 	}
 }
 
+func TestAnInheritedPatternNeedsAMatchAndItsLevel(t *testing.T) {
+	r := withReviewApp(t, true)
+	r.must(ChangeConfig{By: by(7), App: "blog", Set: set("LOG_LEVEL", "a")})
+	at := func(level int, pattern string) SetReviews {
+		d, settings := r.state.Draft(r.state.Index()), *r.state.Settings()
+		settings.FeatureLevel = level
+		d.PutSettings(settings)
+		r.state = d.State()
+		return SetReviews{By: by(9), App: "blog", Settings: &cluster.ReviewSettings{Inherit: []string{pattern}}}
+	}
+	r.refuse(at(cluster.LevelInheritPatterns-1, "LOG_*"), cluster.KindInvalid, "config_key")
+	r.refuse(at(cluster.LevelInheritPatterns, "TYPO_*"), cluster.KindNotFound, "config_key")
+	r.must(at(cluster.LevelInheritPatterns, "LOG_*"))
+}
+
 func TestReviewSettingsAreChecked(t *testing.T) {
 	r := withReviewApp(t, true)
 	r.must(CreateService{By: by(7), Name: "db", Service: postgres, Path: "/data"}, ChangeConfig{By: by(7), App: "blog", Set: set("KEY", "a")},

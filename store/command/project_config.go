@@ -122,7 +122,7 @@ func checkShared(p cluster.Project, app *cluster.App) error {
 // redeployInheritors deploys the trusted review environments of a project again if they inherit one of keys.
 func redeployInheritors(d *cluster.Draft, name cluster.ProjectName, keys []string) error {
 	p, _ := d.State().Project(name)
-	if p.Reviews == nil || !slices.ContainsFunc(keys, func(key string) bool { return slices.Contains(p.Reviews.Inherit, key) }) {
+	if p.Reviews == nil || !slices.ContainsFunc(keys, cluster.Inherit(p.Reviews.Inherit).Selects) {
 		return nil
 	}
 	unit := cluster.Unit{Project: name}

@@ -21,6 +21,13 @@ type SetReviews struct {
 	Project  cluster.ProjectName `cbor:",omitempty"`
 }
 
+func (c SetReviews) fieldLevel() int {
+	if c.Settings != nil && cluster.Inherit(c.Settings.Inherit).HasPattern() {
+		return cluster.LevelInheritPatterns
+	}
+	return 0
+}
+
 func (c SetReviews) apply(d *cluster.Draft) (Outcome, error) {
 	s, u := d.State(), c.unit()
 	if err := checkUnit(d, u); err != nil {
@@ -59,6 +66,9 @@ func (c SetReviews) apply(d *cluster.Draft) (Outcome, error) {
 }
 
 func (c SetReviews) check(s *cluster.State, settings cluster.ReviewSettings) error {
+	if s.Settings().FeatureLevel < c.fieldLevel() { // a pattern that an older version has refused stays refused in its log
+		return cluster.Invalid("config_key", "the cluster is too old for patterns in --inherit")
+	}
 	if c.Project == "" {
 		return checkReviewSettings(s, s.LookupApp(c.App), settings)
 	}
@@ -73,14 +83,23 @@ func (c SetReviews) check(s *cluster.State, settings cluster.ReviewSettings) err
 	}
 	inherited := map[string]cluster.Secret{}
 	for _, key := range settings.Inherit {
-		value, shared := p.Config[key]
-		if _, generated := p.Secrets[key]; !shared && !generated {
+		shared := selectedBy(key, p.Config)
+		if _, generated := p.Secrets[key]; generated {
+			inherited[key] = cluster.Secret{}
+		} else if len(shared) == 0 {
 			return cluster.NotFound("config_key", refusal).Because("project %s has no shared variable %.60q", p.Name, key).
 				WithHint("list them: paas config -p " + string(p.Name))
 		}
-		inherited[key] = value
+		maps.Copy(inherited, shared)
 	}
 	return cmp.Or(settings.Validate(), cluster.ValidateReferences(inherited, "in review environments"))
+}
+
+// selectedBy returns the variables that an entry of cluster.Inherit matches.
+func selectedBy(entry string, config map[string]cluster.Secret) map[string]cluster.Secret {
+	config = maps.Clone(config)
+	maps.DeleteFunc(config, func(key string, _ cluster.Secret) bool { return !cluster.Inherit{entry}.Selects(key) })
+	return config
 }
 
 func checkReviewSettings(s *cluster.State, app *cluster.App, settings cluster.ReviewSettings) error {
@@ -91,7 +110,7 @@ func checkReviewSettings(s *cluster.State, app *cluster.App, settings cluster.Re
 		}
 	}
 	for _, key := range settings.Inherit {
-		if _, set := app.Config[key]; !set {
+		if len(selectedBy(key, app.Config)) == 0 {
 			return cluster.NotFound("config_key", refusal).Because("app %s has no environment variable %s", app.Name, key).
 				WithHint("list them: paas config -a " + string(app.Name))
 		}

@@ -262,6 +262,8 @@ func tamed(a *attack) string {
 		return "labels have any value"
 	case key == "set-reviews body" && a.value == "json {}", key == "set-reviews body.inherit" && a.value == "json []":
 		return "all of it is optional"
+	case key == "set-reviews body.inherit[0]" && text == "*":
+		return "it is a pattern"
 	case key == "set-autoscale body.target" && a.value == "json 1.5":
 		return "a replica may take a part of one"
 	case key == "set-autoscale body.schedule" && a.value == "json []":

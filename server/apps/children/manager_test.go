@@ -14,6 +14,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/control/controltest"
+	"paas/server/deploy/datarefs"
 	"paas/server/deploy/tempcopy"
 	"paas/store/command"
 )
@@ -118,6 +119,8 @@ func TestReviewAppsGetWhatTheirTrustAllows(t *testing.T) {
 		want     string
 	}{
 		{cluster.ReviewSettings{}, true, "DB=shop-pr-1-db:17< " + own + " db.internal->shop-pr-1-db"},
+		{cluster.ReviewSettings{Inherit: []string{"*"}}, false, "DB=shop-pr-1-db:17< " + own + " db.internal->shop-pr-1-db"},
+		{cluster.ReviewSettings{Inherit: []string{"*K*", "D*"}}, true, "DB=shop-pr-1-db:17< KEY=test " + own + " db.internal->shop-pr-1-db"},
 		{everything, false, "DB=shop-pr-1-db:17< " + own + " db.internal->shop-pr-1-db"},
 		{everything, true, "BACKEND=live DB=shop-pr-1-db:17<db KEY=test " + own + " backend.internal->backend db.internal->shop-pr-1-db"},
 	} {
@@ -182,6 +185,23 @@ func TestAReviewAppWhoseDataDoesNotFitIsNotCreated(t *testing.T) {
 		_, err := m.ReviewApp(t.Context(), "shop", review)
 		if controltest.WantError(t, err, cluster.KindUnplaceable, "unplaceable"); len(m.Store.State().Children("shop")) > 0 {
 			t.Error("it was created")
+		}
+	})
+}
+
+func TestNoPatternSelectsAGeneratedSecret(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newShop(t)
+		shop := *m.Store.State().LookupApp("shop")
+		sealed, err := m.Seal(shop.Key(), map[string]cluster.Redacted{"SERVICE_PASSWORD_A": "random"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		shop.Project = &cluster.ProjectMember{Generated: sealed}
+		shop.Reviews = &cluster.Reviews{ReviewSettings: cluster.ReviewSettings{Inherit: []string{"*", "NAMED"}}}
+		config := datarefs.Literals(map[string]cluster.Redacted{"LOGIN": "admin:random", "NAMED": "random", "PLAIN": "1"})
+		if keys, err := m.inheritedKeys(&shop, config); err != nil || !slices.Equal(keys, []string{"NAMED", "PLAIN"}) {
+			t.Errorf("got %v, %v", keys, err)
 		}
 	})
 }

@@ -127,7 +127,10 @@ func (m *Manager) inherit(ctx context.Context, s *setup, parent *cluster.App, id
 	if err != nil {
 		return err
 	}
-	inherit := slices.Clone(parent.Reviews.Inherit)
+	inherit, err := m.inheritedKeys(parent, config)
+	if err != nil {
+		return err
+	}
 	for _, l := range parent.Links {
 		to, err := m.Store.State().App(l.To)
 		if err != nil || to.Service != nil { // a link may have been added after its variable was inherited

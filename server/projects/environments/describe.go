@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 	"unicode"
@@ -191,7 +190,7 @@ func (c *clone) hosts() map[string]string {
 // takes reports whether the clone gets a variable or a file that is the user's, and lists it in the plan.
 func (c *clone) takes(name string) (taken bool) {
 	for _, pattern := range c.request.Inherit {
-		if selects(pattern, name) {
+		if (cluster.Inherit{pattern}).Selects(name) {
 			taken, c.matched[pattern] = true, true
 		}
 	}
@@ -203,19 +202,11 @@ func (c *clone) takes(name string) (taken bool) {
 	return taken
 }
 
-// selects reports whether a pattern matches a variable, a file, or a directory above that file.
-func selects(pattern, name string) bool {
-	if matches, _ := path.Match(pattern, name); matches || pattern == name {
-		return true
-	}
-	return path.IsAbs(name) && path.IsAbs(pattern) && name != "/" && selects(path.Clean(pattern), path.Dir(name))
-}
-
 // copies reports whether the clone gets a variable. One that is derived may be named too.
 func (c *clone) copies(t *translator, key string, sealed cluster.Secret, value cluster.Redacted) bool {
 	if sealed.Refers == nil && t.derived(value) {
 		for _, pattern := range c.request.Inherit {
-			c.matched[pattern] = c.matched[pattern] || selects(pattern, key)
+			c.matched[pattern] = c.matched[pattern] || cluster.Inherit{pattern}.Selects(key)
 		}
 		return true
 	}
@@ -226,7 +217,7 @@ func (c *clone) describeShared(t *translator) error {
 	values, err := c.UnsealStored(c.source.Name.Key(), c.source.Config)
 	c.shared.Set, c.perService = map[string]cluster.Redacted{}, map[string]bool{}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		if hasLogin, err := c.hasLogin(key, values[key]); err != nil {
+		if hasLogin, err := c.hasLogin(c.st, c.source.Name, key, values[key]); err != nil {
 			return err
 		} else if c.perService[key] = hasLogin; hasLogin {
 			c.note("", "the shared variable %s has the login of a database, so each service gets a value of its own", key)
@@ -242,13 +233,13 @@ func (c *clone) describeShared(t *translator) error {
 	return err
 }
 
-// hasLogin reports whether a shared value has the password of one of the source's databases.
-func (c *clone) hasLogin(key string, value cluster.Redacted) (bool, error) {
+// hasLogin reports whether a shared value has the password of one of a project's databases.
+func (m *Manager) hasLogin(st *cluster.State, name cluster.ProjectName, key string, value cluster.Redacted) (bool, error) {
 	all := &cluster.App{}
-	for _, app := range c.members {
+	for _, app := range st.Members(name) {
 		all.Links = append(all.Links, cluster.Link{To: app.Name, Host: app.Name.PrivateHost()})
 	}
-	refs, err := datarefs.NewResolver(c.Plane, c.st, all)
+	refs, err := datarefs.NewResolver(m.Plane, st, all)
 	if err != nil {
 		return false, err
 	}
@@ -338,7 +329,7 @@ func (c *clone) ownValues(refs *datarefs.Resolver, app *cluster.App, r *cluster.
 // namesSecret reports whether the user wants to keep a generated secret. No pattern matches one.
 func (c *clone) namesSecret(name string) bool {
 	c.secrets[name] = true
-	if !slices.Contains(c.request.Inherit, name) {
+	if !cluster.Inherit(c.request.Inherit).Names(name) {
 		return false
 	}
 	c.inherited[name], c.matched[name] = true, true

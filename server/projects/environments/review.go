@@ -84,9 +84,11 @@ func (m *Manager) inherit(ctx context.Context, name cluster.ProjectName) error {
 	if _, branch := env.Review.ID.Branch(); !branch {
 		want.Set["REVIEW_APP_PULL_REQUEST"] = cluster.Redacted(env.Review.ID)
 	}
-	for _, key := range parent.Reviews.Inherit {
-		if value, set := values[key]; set && env.Review.Trusted {
-			if want.Set[key] = value; parent.Config[key].Refers != nil {
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		if passed, err := m.passesOn(st, parent, key, values[key]); err != nil {
+			return err
+		} else if passed && env.Review.Trusted {
+			if want.Set[key] = values[key]; parent.Config[key].Refers != nil {
 				want.Templates = append(want.Templates, key)
 			}
 		}
@@ -97,7 +99,7 @@ func (m *Manager) inherit(ctx context.Context, name cluster.ProjectName) error {
 	}
 	maps.DeleteFunc(change.Set, func(key string, _ cluster.Secret) bool { old, had := have[key]; return had && old == want.Set[key] })
 	for _, key := range slices.Sorted(maps.Keys(have)) {
-		if _, wanted := want.Set[key]; !wanted && slices.Contains(parent.Reviews.Inherit, key) {
+		if _, wanted := want.Set[key]; !wanted && cluster.Inherit(parent.Reviews.Inherit).Selects(key) {
 			change.Unset = append(change.Unset, key)
 		}
 	}
@@ -105,6 +107,16 @@ func (m *Manager) inherit(ctx context.Context, name cluster.ProjectName) error {
 		_, err = m.Store.Propose(ctx, change)
 	}
 	return err
+}
+
+// passesOn reports whether the trusted review environments of a project get one of its shared variables.
+func (m *Manager) passesOn(st *cluster.State, p cluster.Project, key string, value cluster.Redacted) (bool, error) {
+	inherit := cluster.Inherit(p.Reviews.Inherit)
+	if _, generated := p.Secrets[key]; generated || inherit.Names(key) || !inherit.Selects(key) {
+		return inherit.Names(key), nil
+	}
+	hasLogin, err := m.hasLogin(st, p.Name, key, value)
+	return !hasLogin, err
 }
 
 // FitReview changes the project of a review's commit so that it fits into its environment, and fills the environment with
@@ -142,7 +154,7 @@ func (m *Manager) FitReview(ctx context.Context, r *control.Report, p *api.Proje
 func (m *Manager) inheritSecrets(s *api.ProjectService, env, parent cluster.Project) error {
 	for name, v := range s.Variables {
 		secret, has := parent.Secrets[name]
-		if !has || !env.Review.Trusted || !slices.Contains(parent.Reviews.Inherit, name) {
+		if !has || !env.Review.Trusted || !cluster.Inherit(parent.Reviews.Inherit).Names(name) {
 			continue
 		}
 		plain, err := m.UnsealStored(secret.SealedFor, map[string]cluster.Secret{name: secret.Value})

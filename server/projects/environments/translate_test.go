@@ -52,12 +52,3 @@ func FuzzACopiedValueHasNoSecretOfTheSource(f *testing.F) {
 		}
 	})
 }
-
-func TestADirectorySelectsItsFiles(t *testing.T) {
-	for pattern, want := range map[string]bool{"/etc/nginx/conf.d/a.conf": true, "/etc/nginx": true, "/etc/nginx/": true, "/etc/*": true,
-		"/": true, "*": false, "/etc/ng": false, "": false} {
-		if got := selects(pattern, "/etc/nginx/conf.d/a.conf"); got != want {
-			t.Errorf("%q: got %t", pattern, got)
-		}
-	}
-}

@@ -119,7 +119,7 @@ func TestAPullRequestGetsAnEnvironmentOfTheProject(t *testing.T) {
 	f.Repo.SetMembers(forgetest.Member{Name: "ann", Writes: true})
 	f.Repo.SetPullRequests(forge.PullRequest{Number: 1, Branch: "feature", Commit: own, BaseBranch: "main", Author: "ann"},
 		forge.PullRequest{Number: 2, Branch: "fork", Commit: foreign, BaseBranch: "main", Author: "eve"})
-	f.Must(servertest.ErrorOf(f.Client.SetProjectReviews(ctx, "shop", cluster.ReviewSettings{Inherit: []string{"GREETING"}})))
+	f.Must(servertest.ErrorOf(f.Client.SetProjectReviews(ctx, "shop", cluster.ReviewSettings{Inherit: []string{"GREET*"}})))
 
 	if r := awaitReview(f, "1", api.ReviewLive); r.Project != "shop-pr-1" || r.App != "shop-pr-1-web" {
 		t.Errorf("%+v", r)

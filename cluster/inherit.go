@@ -1,0 +1,52 @@
+package cluster
+
+import (
+	"path"
+	"slices"
+	"strings"
+)
+
+// LevelInheritPatterns is the feature level of patterns in ReviewSettings.Inherit.
+const LevelInheritPatterns = 6
+
+// Inherit has the entries of --inherit, which choose what a review app or an environment gets from its parent. An entry is
+// a name, or a pattern of path.Match.
+type Inherit []string
+
+// Selects reports whether an entry matches a variable, a file, or a directory above that file.
+func (in Inherit) Selects(name string) bool {
+	return slices.ContainsFunc(in, func(entry string) bool { return entrySelects(entry, name) })
+}
+
+// Names is Selects for a value that gives access to the parent: a generated secret, or the variable of a link. No pattern
+// matches those.
+func (in Inherit) Names(name string) bool { return slices.Contains(in, name) }
+
+// HasPattern reports whether any entry is a pattern.
+func (in Inherit) HasPattern() bool { return slices.ContainsFunc(in, isPattern) }
+
+func isPattern(entry string) bool { return strings.ContainsAny(entry, "*?[") }
+
+func entrySelects(entry, name string) bool {
+	if matches, _ := path.Match(entry, name); matches || entry == name {
+		return true
+	}
+	return path.IsAbs(name) && path.IsAbs(entry) && name != "/" && entrySelects(path.Clean(entry), path.Dir(name))
+}
+
+var variablePatternRE = Pattern(`^[\w.*?^\[\]-]{1,128}$`)
+
+// validateVariables checks that each entry can select a variable.
+func (in Inherit) validateVariables() error {
+	for _, entry := range in {
+		if !isPattern(entry) {
+			if err := ValidateConfigKey(entry); err != nil {
+				return err
+			}
+		} else if _, err := path.Match(entry, ""); err != nil || !variablePatternRE().MatchString(entry) {
+			return Invalid("config_key", "pattern %s is not valid", Quote(entry)).
+				Because("a pattern is the name of a variable with * in place of any part, such as LOG_*")
+		}
+	}
+	return nil
+}
