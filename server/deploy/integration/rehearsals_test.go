@@ -87,6 +87,22 @@ func TestARehearsalRunsBothReleasesOnACopyAndNothingElse(t *testing.T) {
 	}
 }
 
+func TestTheCurrentReleaseGetsLittleMoreThanTheKnownTimeToStart(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := newRehearsingHost(t)
+		h.Must(servertest.ErrorOf(h.Client.AdjustProcess(t.Context(), "blog", "web", api.AdjustProcess{Check: &api.AdjustCheck{Path: "/up"}})))
+		servertest.PassTime(time.Minute)
+		h.Must(servertest.ErrorOf(rehearse(h, t.Context(), api.RehearseIsolated, "web: boot gate", func(p api.Progress) {
+			if strings.HasPrefix(p.Text, "Starting the new release") {
+				time.AfterFunc(5*time.Second, func() { h.Agent.OpenGate("gate") })
+			}
+		})))
+		if boot := startedIn(h, "blog-rehearsal")[1].Process.Check.Boot; (boot - 30*time.Second).Abs() > 2*time.Second {
+			t.Errorf("its boot limit is %s", boot)
+		}
+	})
+}
+
 func TestAFailedRehearsalNamesItsStep(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
 		h := newRehearsingHost(t)

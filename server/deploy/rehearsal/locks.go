@@ -22,6 +22,29 @@ import (
 // maxSampleBytes limits a line of services.WatchLocks. It has about 25 bytes for each lock.
 const maxSampleBytes = 16 << 20
 
+// lockGrace is how long a migration may continue beyond the limit for locks. The end of a lock can be reported late.
+const lockGrace = 5 * time.Second
+
+var errLockedTooLong = errors.New("a lock exceeded the limit")
+
+// lockAlarm returns a context that ends with errLockedTooLong, and the function that gets the samples of longestLocks. A
+// limit of 0 is none. stop ends the context too.
+func lockAlarm(ctx context.Context, limit time.Duration) (_ context.Context, sampled func(lockSample), stop func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	alarm := time.AfterFunc(time.Hour, func() { cancel(errLockedTooLong) })
+	alarm.Stop()
+	return ctx, func(s lockSample) {
+		switch {
+		case limit > 0 && s.longestEnded > limit:
+			cancel(errLockedTooLong)
+		case limit > 0 && s.held:
+			alarm.Reset(limit + lockGrace - s.oldestHeld)
+		default:
+			alarm.Stop()
+		}
+	}, func() { alarm.Stop(); cancel(nil) }
+}
+
 // withLockWatch calls work, and adds the locks that the copies have meanwhile to the result.
 func (r *run) withLockWatch(ctx context.Context, work func(context.Context) error) error {
 	for _, c := range r.copies {
@@ -35,7 +58,7 @@ func (r *run) withLockWatch(ctx context.Context, work func(context.Context) erro
 	return work(ctx)
 }
 
-// watchLocks is withLockWatch for one copy.
+// watchLocks is withLockWatch for one copy. It interrupts work once a lock has exceeded the release's limit.
 func (r *run) watchLocks(ctx context.Context, c databaseCopy, work func(context.Context) error) error {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -45,21 +68,24 @@ func (r *run) watchLocks(ctx context.Context, c databaseCopy, work func(context.
 	defer func() { _ = stop.Close() }() // a pipe closes without error
 	samples, out := io.Pipe()
 	sampling, done := make(chan struct{}), make(chan error, 1)
+	limited, sampled, stopAlarm := lockAlarm(ctx, r.Release.Rollout.RehearseMaxLock)
+	defer stopAlarm()
 	var locks []api.TableLock
 	running.Go(func() { out.CloseWithError(r.config.Databases.WatchLocks(ctx, c.name, until, out)) })
 	running.Go(func() {
 		var err error
-		locks, err = longestLocks(samples, sync.OnceFunc(func() { close(sampling) }))
+		begun := sync.OnceFunc(func() { close(sampling) })
+		locks, err = longestLocks(samples, func(s lockSample) { begun(); sampled(s) })
 		samples.CloseWithError(err)
 		done <- err
 	})
-	var err error
+	var err, interrupted error
 	select {
 	case err = <-done:
 		err = cmp.Or(err, errors.New("the measurement ended early"))
 	case <-sampling:
-		if err := work(ctx); err != nil {
-			return err
+		if interrupted = work(limited); interrupted != nil && !errors.Is(context.Cause(limited), errLockedTooLong) {
+			return interrupted
 		}
 		_ = stop.Close()
 		err = <-done
@@ -68,6 +94,14 @@ func (r *run) watchLocks(ctx context.Context, c databaseCopy, work func(context.
 		return refused().Because("the locks in the copy of %s were not measured: %s", c.original.Name, control.FailureText(err)).
 			WithHint("try again")
 	}
+	if r.reportLocks(c, locks); interrupted != nil {
+		r.report.Line("the migration was stopped early, so a lock may last longer")
+		return cmp.Or[error](r.checkLocks(), refused().Because("the end of a lock was reported too late").WithHint("try again"))
+	}
+	return nil
+}
+
+func (r *run) reportLocks(c databaseCopy, locks []api.TableLock) {
 	r.report.Step("Longest locks in the copy of %s", c.original.Name)
 	if len(locks) == 0 {
 		r.report.Line("none was seen on an existing table")
@@ -78,7 +112,6 @@ func (r *run) watchLocks(ctx context.Context, c databaseCopy, work func(context.
 		r.report.Line(l.String())
 	}
 	slices.SortStableFunc(r.result.Locks, func(a, b api.TableLock) int { return cmp.Compare(b.Held, a.Held) })
-	return nil
 }
 
 // checkLocks applies the release's limit.
@@ -97,9 +130,15 @@ type heldLock struct {
 	exclusive          bool
 }
 
+// lockSample describes the locks at one moment. oldestHeld is the age of the oldest one, if any is held.
+type lockSample struct {
+	held                     bool
+	oldestHeld, longestEnded time.Duration
+}
+
 // longestLocks reads the output of services.WatchLocks, and calls sampled for each sample. It returns the longest
 // exclusive lock, and then the longest lock against writes if that is longer.
-func longestLocks(output io.Reader, sampled func()) (locks []api.TableLock, err error) {
+func longestLocks(output io.Reader, sampled func(lockSample)) (locks []api.TableLock, err error) {
 	names, since := map[string]string{}, map[heldLock]int64{}
 	longest := map[bool]api.TableLock{} // by TableLock.Exclusive
 	lines := bufio.NewScanner(output)
@@ -113,10 +152,10 @@ func longestLocks(output io.Reader, sampled func()) (locks []api.TableLock, err 
 		if held == nil {
 			continue
 		}
-		sampled()
+		oldest := at
 		for l, began := range since {
 			if _, still := held[l]; still {
-				held[l] = began
+				held[l], oldest = began, min(oldest, began)
 				continue
 			}
 			ended := api.TableLock{Table: l.table, Held: time.Duration(at-began) * time.Millisecond, Exclusive: l.exclusive}
@@ -125,6 +164,7 @@ func longestLocks(output io.Reader, sampled func()) (locks []api.TableLock, err 
 			}
 		}
 		since = held
+		sampled(lockSample{len(held) > 0, time.Duration(at-oldest) * time.Millisecond, max(longest[true].Held, longest[false].Held)})
 	}
 	if longest[true].Held > 0 {
 		locks = append(locks, longest[true])

@@ -1,9 +1,17 @@
 package rehearsal
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"paas/cluster"
+	"paas/internal/wait"
+	"paas/server/control"
 )
 
 const tables = "table 5/1 users\ntable 5/2 held 9 items\n"
@@ -21,7 +29,7 @@ func TestLongestLocks(t *testing.T) {
 	} {
 		samples := 0
 		output := tables + strings.ReplaceAll(";"+c.samples, ";", "\nINFO:  held ")
-		locks, err := longestLocks(strings.NewReader(output), func() { samples++ })
+		locks, err := longestLocks(strings.NewReader(output), func(lockSample) { samples++ })
 		var got []string
 		for _, l := range locks {
 			got = append(got, fmt.Sprintf("%s %s %t", l.Table, l.Held, l.Exclusive))
@@ -32,10 +40,46 @@ func TestLongestLocks(t *testing.T) {
 	}
 }
 
+// sampledLocks is a database that reports its samples at once, and the end of all locks when the watch ends.
+type sampledLocks struct {
+	Databases
+	samples string
+}
+
+func (d sampledLocks) WatchLocks(_ context.Context, _ cluster.AppName, until io.Reader, out io.Writer) error {
+	began := time.Now()
+	_, _ = fmt.Fprintln(out, tables+strings.ReplaceAll(";"+d.samples, ";", "\nheld "))
+	_, _ = io.Copy(io.Discard, until)
+	_, err := fmt.Fprintln(out, "held", time.Since(began).Milliseconds())
+	return err
+}
+
+func TestALockBeyondTheLimitStopsTheMigration(t *testing.T) {
+	for _, c := range []struct {
+		samples     string
+		limit, want time.Duration
+	}{
+		{"0 5/1,a,t", time.Second, time.Second + lockGrace},
+		{"0 5/1,a,t;1001", time.Second, 0},
+		{"0 5/1,a,t;1000", time.Second, time.Hour},
+		{"0 5/1,a,t", 0, time.Hour},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := &run{Manager: New(nil, Config{Databases: sampledLocks{samples: c.samples}}), report: control.NewReport(nil)}
+			r.Release = &cluster.Release{Rollout: cluster.Rollout{RehearseMaxLock: c.limit}}
+			began, migrate := time.Now(), func(ctx context.Context) error { return wait.Sleep(ctx, time.Hour) }
+			err := r.watchLocks(t.Context(), databaseCopy{original: &cluster.App{}}, migrate)
+			if took := time.Since(began); took != c.want || cluster.HasCode(err, codeLock) != (took < time.Hour) {
+				t.Errorf("%+v: %v after %s", c, err, took)
+			}
+		})
+	}
+}
+
 func FuzzLongestLocks(f *testing.F) {
 	f.Add("table 5/3 \x1b[31m\nheld 1 5/3,a,t 5/1,a,f\nheld 9\n")
 	f.Fuzz(func(t *testing.T, output string) {
-		locks, _ := longestLocks(strings.NewReader(tables+output), func() {})
+		locks, _ := longestLocks(strings.NewReader(tables+output), func(lockSample) {})
 		for _, l := range locks {
 			if l.Held <= 0 || l.Table == "" || strings.Contains(l.Table, "\x1b") {
 				t.Errorf("%#v", l)

@@ -61,6 +61,7 @@ func (r *run) migrate(ctx context.Context) error {
 		r.report.Warn("the release has no release command, so only its start is rehearsed")
 	}
 	r.result.NewChecked, err = r.start(ctx, next, "the new release", failed(codeNew, "the new release did not start").WithHint(hint))
+	r.newBoot = bootTime(r.Store.State(), r.latest(), servingType(next))
 	return err
 }
 
@@ -78,6 +79,7 @@ func (r *run) checkCurrent(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	r.limitBoot(current)
 	r.result.CurrentChecked, err = r.start(ctx, current, "the current release, "+version+",",
 		failed(codeCurrent, "the current release, "+version+", failed after the migration").
 			WithHint("see its output above; if it needs the old schema, first release code that works with both, and migrate after that"))

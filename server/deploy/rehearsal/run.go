@@ -47,6 +47,8 @@ type run struct {
 	// app is the rehearsal app as it was created.
 	app    *cluster.App
 	result api.RehearsalResult
+	// newBoot is the time that the new release took to become healthy, or nil.
+	newBoot *time.Duration
 }
 
 // Rehearse is a deploy.RehearseFunc. The copies are gone when it returns a result, so that a rollout has their room.
