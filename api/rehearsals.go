@@ -35,6 +35,8 @@ type RehearsalResult struct {
 	CommandTook *time.Duration    `json:"command_took_ns,omitempty" doc:"Duration of the release command, if there is one"`
 	// Locks has the longest exclusive lock of each Postgres database, and a lock against writes if that was longer.
 	Locks []TableLock `json:"locks,omitempty" doc:"The longest first"`
+	// LostRows covers Postgres, MySQL and MariaDB.
+	LostRows []RowLoss `json:"lost_rows,omitempty" doc:"The tables that have fewer rows after the migration, the largest loss first"`
 	// NewChecked and CurrentChecked are set if that release ran, and has passed its health check.
 	NewChecked     bool `json:"new_checked"`
 	CurrentChecked bool `json:"current_checked"`
@@ -49,7 +51,29 @@ func (r *RehearsalResult) Summary() string {
 	if len(r.Locks) > 0 {
 		parts = append(parts, r.Locks[0].String())
 	}
+	if n := len(r.LostRows); n == 1 {
+		parts = append(parts, r.LostRows[0].String())
+	} else if n > 1 {
+		parts = append(parts, fmt.Sprintf("%s, and %s lost rows", r.LostRows[0], format.Count(n-1, "other table")))
+	}
 	return strings.Join(parts, "; ")
+}
+
+// RowLoss has the rows of a table before and after a migration.
+type RowLoss struct {
+	Database cluster.AppName `json:"database"`
+	Table    string          `json:"table"`
+	Before   int64           `json:"before"`
+	After    int64           `json:"after"`
+	Gone     bool            `json:"gone,omitempty" doc:"The table was dropped or renamed"`
+}
+
+func (l RowLoss) String() string {
+	rows := format.Count(int(l.Before), "row")
+	if l.Gone {
+		return fmt.Sprintf("table %s of %s was dropped or renamed with its %s", l.Table, l.Database, rows)
+	}
+	return fmt.Sprintf("table %s of %s lost %d of its %s", l.Table, l.Database, l.Before-l.After, rows)
 }
 
 // TableLock is the time for which one transaction has kept others from using a table.

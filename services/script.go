@@ -47,6 +47,8 @@ const (
 	// whenever the locks that block writes change. A LOCK is "ID,TRANSACTION,t" if it blocks reads too, and else ends
 	// with f. The last line has no locks.
 	WatchLocks Script = "watch_locks"
+	// TableRows prints "rows COUNT NAME" for each table of apps. It reads them all, so it is meant for copies.
+	TableRows Script = "table_rows"
 	// Blockers prints "SESSION certain SECONDS STATE" for the oldest sessions that keep a statement waiting for a lock.
 	// SECONDS is the age of the transaction. A server that does not name the owners of locks prints "possible" instead.
 	Blockers Script = "blockers"

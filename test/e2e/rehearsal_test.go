@@ -96,7 +96,8 @@ func TestARehearsalReachesOnlyItsCopy(t *testing.T) {
 	b.must(b.home, "config", "set", "-a", "shop", "NOTIFY="+remote+" "+local.URL)
 	b.change("alter table customers add note text; delete from customers where id > 7; select pg_sleep(1)", "email, note", "")
 	contains(t, "the rehearsal", b.deploy(0, "--rehearse"), "missed "+remote, "missed "+local.URL,
-		"table customers of db was locked against reads and writes", "Starting the current release, v2,", "the rehearsal passed")
+		"table customers of db was locked against reads and writes", "Starting the current release, v2,", "the rehearsal passed",
+		"table customers of db lost 93 of its 100 rows")
 
 	b.change("create unique index on customers (email)", "email", "")
 	contains(t, "the rehearsal", b.deploy(6, "--rehearse", "--outbound"), "reached "+remote, "reached "+local.URL, "is duplicated")

@@ -34,3 +34,9 @@ func (s *Manager) WatchLocks(ctx context.Context, name cluster.AppName, until io
 	_, err := s.nodes.InPrimary(ctx, name, nodeio.Script{Name: services.WatchLocks, In: until, Out: out})
 	return err
 }
+
+// TableRows runs services.TableRows in a database.
+func (s *Manager) TableRows(ctx context.Context, name cluster.AppName, out io.Writer) error {
+	_, err := s.nodes.InPrimary(ctx, name, nodeio.Script{Name: services.TableRows, Out: out})
+	return err
+}

@@ -25,6 +25,8 @@ type databaseCopy struct {
 	original *cluster.App
 	// name is set by createCopies.
 	name cluster.AppName
+	// rows is from before the migration, and nil if they were not counted.
+	rows rowCounts
 }
 
 // chooseCopies returns a copy for each linked database whose password one of the releases has. A service is linked to all

@@ -19,6 +19,7 @@ import (
 type Databases interface {
 	SizeOf(ctx context.Context, name cluster.AppName) (int64, error)
 	ReplaceLogins(ctx context.Context, name cluster.AppName, logins []cluster.Login) error
+	TableRows(ctx context.Context, name cluster.AppName, out io.Writer) error
 	WatchLocks(ctx context.Context, name cluster.AppName, until io.Reader, out io.Writer) error
 }
 

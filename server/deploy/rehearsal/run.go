@@ -112,13 +112,15 @@ func (r *run) perform(ctx context.Context) error {
 	if err := r.attachVolumes(ctx); err != nil {
 		return err
 	}
-	// Some apps migrate when they start, so the locks of the new release count too.
+	r.countRows(ctx)
+	// Some apps migrate when they start, so the locks and deletions of the new release count too.
 	if err := r.withLockWatch(ctx, r.migrate); err != nil {
 		return err
 	}
 	if err := r.checkLocks(); err != nil {
 		return err
 	}
+	r.reportLostRows(ctx)
 	if err := r.checkCurrent(ctx); err != nil {
 		return err
 	}
