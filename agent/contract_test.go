@@ -117,6 +117,9 @@ func (c contract) checkLife() {
 	if x := c.inspect(second); x.Running || x.ExitCode != 143 || x.FinishedAt.IsZero() {
 		c.Errorf("stopped: %+v", x)
 	}
+	if own, err := c.rt.Engine.ExitedByItself(c.ctx, second, c.inspect(second).StartedAt); own || err != nil {
+		c.Errorf("a stopped container counts as one without a signal: %t, %v", own, err)
+	}
 	for range 2 { // the second time it is gone already
 		if err := c.rt.Containers.Remove(c.ctx, second); err != nil {
 			c.Errorf("remove: %v", err)
@@ -132,6 +135,10 @@ func (c contract) checkLife() {
 func (c contract) checkCrash(news func() []string) {
 	id := c.start(c.spec("a-2", enginetest.Crash()...))
 	await.True(c.T, "news of the crash", func() bool { return slices.Contains(news(), "a-2") && !c.inspect(id).Running })
+	await.True(c.T, "the engine remembers the exit", func() bool {
+		own, err := c.rt.Engine.ExitedByItself(c.ctx, id, c.inspect(id).StartedAt)
+		return own && err == nil
+	})
 	if x := c.inspect(id); x.ExitCode != 3 || x.OOM {
 		c.Errorf("crashed: %+v", x)
 	}

@@ -62,6 +62,7 @@ func (r *replica) adopt(ctx, live context.Context, c engine.Container) (happenin
 	case !c.Running && known && phaseBackoff.state() == last:
 		return foundWaiting, nil
 	case !c.Running:
+		r.served = r.hasCheck() && (last == phaseHealthy.state() || last == phaseUnhealthy.state())
 		return r.exitedAs(ctx, c)
 	}
 	if c.Frozen && len(c.Volumes) > 0 { // the last agent ended during a backup
@@ -314,6 +315,8 @@ func (r *replica) exitedAs(ctx context.Context, c engine.Container) (happening, 
 	r.obs.OOM, r.obs.Symptom = starved && c.ExitCode == exitKilled, cluster.Symptom{OutOfMemory: starved}
 	// A container that is found dead needs no comparison of times, which a clock step during boot would mislead.
 	killed, seen := r.killed.Load(), r.phase != phasePending && r.watched.saw(c.FinishedAt)
+	final := !r.served && !r.assignment().Process.Container.RestartPolicy().Restarts(c.ExitCode)
+	seen = seen || final && r.exitedByItself(ctx, c)
 	r.outside = !r.obs.OOM && (killed || !seen)
 	r.obs.Reason = fmt.Sprintf("exited with code %d after %s", c.ExitCode, format.Uptime(ran))
 	switch {
@@ -329,10 +332,24 @@ func (r *replica) exitedAs(ctx context.Context, c engine.Container) (happening, 
 	if !r.outside {
 		r.crash = crash{reason: "crashed before: " + r.obs.Reason, at: c.FinishedAt}
 	}
-	if r.outside || r.served || r.phase == phasePending || r.assignment().Process.Container.RestartPolicy().Restarts(c.ExitCode) {
+	if r.outside || !final || !seen && r.phase == phasePending {
 		return r.ended(), r.tail(ctx, c.ID)
 	}
 	return r.finishAs(ctx, c)
+}
+
+// signalMargin covers the 10 s that "docker stop" waits by default.
+const signalMargin = 15 * time.Second
+
+// exitedByItself asks the engine about an exit that was not observed. The exit code is no evidence, because a worker also
+// exits with 0 when its host shuts down. In doubt, the replica starts again.
+func (r *replica) exitedByItself(ctx context.Context, c engine.Container) bool {
+	since := cluster.Later(c.StartedAt, c.FinishedAt.Add(-engine.StopGrace(r.assignment().Process)-signalMargin))
+	own, err := r.runtime.Engine.ExitedByItself(ctx, c.ID, since)
+	if err != nil {
+		r.log.Warn("cause of an exit not read", "container", c.ID, "err", err)
+	}
+	return own
 }
 
 // finishAs removes the container of a replica that does not start again. Its logs remain readable.

@@ -78,6 +78,7 @@ var transitions = map[phase]map[happening]phase{
 	phasePending: {
 		imageMissing: phasePulling, containerStarted: phaseStarting, foundHealthy: phaseHealthy, foundUnhealthy: phaseUnhealthy,
 		foundWaiting: phaseBackoff, exited: phaseBackoff, endedOutside: phaseReturning, stopWanted: phaseStopping,
+		completed: phaseStopped, exitedForGood: phaseFailed,
 	},
 	phasePulling: {
 		imageImpossible: phaseFailed, containerStarted: phaseStarting, exited: phaseBackoff, stopWanted: phaseStopping,

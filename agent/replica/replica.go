@@ -236,8 +236,7 @@ func (r *replica) account(h happening, to phase) {
 	case h == exited && to == phaseBackoff:
 		r.obs.Restarts++
 	}
-	checked := r.obs.Address != "" || r.assignment().Process.Check.Kind == cluster.CheckCommand
-	r.served = r.served || checked && (to == phaseHealthy || to == phaseUnhealthy)
+	r.served = r.served || r.hasCheck() && (to == phaseHealthy || to == phaseUnhealthy)
 	if to != phaseHealthy && !r.healthyFrom.IsZero() {
 		r.healthyFor = time.Since(r.healthyFrom)
 		r.obs.HealthySince, r.healthyFrom = time.Time{}, time.Time{}
@@ -249,6 +248,11 @@ func (r *replica) account(h happening, to phase) {
 		r.obs.Address, r.obs.Ailing, r.pid = "", false, 0
 		r.trackProcess(r.assignment().ID, 0)
 	}
+}
+
+// hasCheck reports whether the replica's health means more than that it runs.
+func (r *replica) hasCheck() bool {
+	return r.obs.Address != "" || r.assignment().Process.Check.Kind == cluster.CheckCommand
 }
 
 // anew forgets the ends before one that was the platform's: they say nothing of

@@ -48,6 +48,36 @@ func TestTheRestartPolicyDecidesWhetherAnExitIsFinal(t *testing.T) {
 	}
 }
 
+func TestAnExitWhileTheAgentIsDownIsFinalIfNothingCausedIt(t *testing.T) {
+	for name, c := range map[string]struct {
+		port int
+		exit func(*enginetest.Fake)
+		want cluster.RunStatus
+	}{
+		"a seed":      {0, func(f *enginetest.Fake) { f.Kill("c1", 0) }, cluster.RunSucceeded},
+		"a failure":   {0, func(f *enginetest.Fake) { f.Kill("c1", 1) }, ""},
+		"a server":    {8080, func(f *enginetest.Fake) { f.Kill("c1", 0) }, ""},
+		"docker stop": {0, func(f *enginetest.Fake) { f.Signal("c1", 0) }, ""},
+		"a reboot":    {0, func(f *enginetest.Fake) { f.SetDown(); f.Kill("c1", 0); f.SetUp() }, ""},
+	} {
+		inBubble(t, func(n *node) {
+			a := enginetest.Assignment("a-1", enginetest.Sleep()...)
+			a.Process.Port, a.Process.Container = c.port, &cluster.Container{Restart: cluster.RestartOnFailure}
+			n.begin(enginetest.SetOf(a))
+			defer func() { n.stop() }()
+			time.Sleep(5 * time.Second)
+			n.stop()
+			c.exit(n.fake)
+			n.begin(enginetest.SetOf(a))
+			time.Sleep(time.Minute)
+			synctest.Wait()
+			if o := n.last().Observation; o.Result != c.want || (o.State == cluster.AllocationHealthy) != (c.want == "") {
+				t.Errorf("%s: %+v", name, o)
+			}
+		})
+	}
+}
+
 func TestLacksProgram(t *testing.T) {
 	for _, c := range []struct {
 		output, check, start string

@@ -36,6 +36,8 @@ type fakeContainer struct {
 	engine.Container
 	spec engine.Spec
 	logs []engine.Entry
+	// doubtful is set after a signal, and once the engine has been down and so has forgotten its events.
+	doubtful bool
 }
 
 // New returns a running engine without images, containers or volumes.
@@ -63,6 +65,9 @@ func (f *Fake) lock() error {
 func (f *Fake) SetDown() {
 	f.Mu.Lock()
 	f.down = true
+	for _, c := range f.containers {
+		c.doubtful = true
+	}
 	for _, w := range f.watchers {
 		close(w)
 	}
@@ -187,6 +192,7 @@ func (f *Fake) Stop(ctx context.Context, id string, grace time.Duration) error {
 		}
 		return nil
 	}
+	c.doubtful = true
 	code := 143
 	if programs()[strings.Join(c.spec.Assignment.Process.Command, " ")].ignoresTERM {
 		f.Mu.Unlock()
@@ -271,6 +277,15 @@ func (f *Fake) Watch(ctx context.Context, connected func(), news func(engine.Eve
 	}
 }
 
+func (f *Fake) ExitedByItself(_ context.Context, id string, _ time.Time) (bool, error) {
+	if err := f.lock(); err != nil {
+		return false, err
+	}
+	defer f.Mu.Unlock()
+	c := f.containers[id]
+	return c != nil && !c.Running && !c.Created && !c.doubtful, nil
+}
+
 func (f *Fake) Logs(_ context.Context, id string, q engine.LogQuery, line func(engine.Entry) error) error {
 	if err := f.lock(); err != nil {
 		return err
@@ -314,6 +329,7 @@ func (f *Fake) Signal(id string, code int) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
 	c := f.containers[id]
+	c.doubtful = true
 	for _, w := range f.watchers {
 		w <- engine.Event{Container: c.ID, Allocation: c.Allocation, Killed: true}
 	}
