@@ -34,8 +34,7 @@ var messageReaders = map[string]string{
 	"project/compose/extension.go": "it shows the errors of paas.toml for x-paas",
 	"ui/tasks/task.go":             "it finds the lines of a build that end with a command",
 
-	"server/control/tasks/resume.go":        "it follows a copy through its events",
-	"server/projects/environments/clone.go": "it edits a line of a plan",
+	"server/control/tasks/resume.go": "it follows a copy through its events",
 }
 
 func TestNoDecisionDependsOnTheWordsOfAMessage(t *testing.T) {
