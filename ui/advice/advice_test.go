@@ -56,6 +56,17 @@ func TestFixesNamePagesAndFields(t *testing.T) {
 // ofText shows the hint of an older version.
 func ofText(hint string) []Part { return Of((&cluster.Error{Hint: hint}).AllFixes()) }
 
+func TestACommandAtTheEndOfAWarningBecomesAPage(t *testing.T) {
+	for text, want := range map[string]string{
+		"for the limits, see: paas help compose.":           "for the limits, see the manual.",
+		"Starting (follow it: paas builds log b-1 -a shop)": "Starting (follow it: open the Deployments page)",
+	} {
+		if got := Text(text); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestOtherTextIsKept(t *testing.T) {
 	for _, text := range []string{"", "paas sets PORT; remove it", "it failed: paas sets PORT", "untrack it: git rm -r --cached DIR",
 		"add this key:\n\nssh-ed25519 AAAA paas shop", "deploy it: git push paas main"} {

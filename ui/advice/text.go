@@ -19,21 +19,28 @@ func Text(message string) string {
 	return b.String()
 }
 
-// printedFixRE is the inverse of cluster.Fix.String. It captures the text of a fix with Details or that of another, the
-// command, and a full stop.
-var printedFixRE = cluster.Pattern(`^(?:(?:(.*); )?[Ss]ee|(.+)): (paas(?: [^ ()]*[^ (),;:.])+)(\.?)$`)
+// printedFixRE matches a result of cluster.Fix.String. It captures the text before a command for details or before
+// another command, that command, and closing punctuation.
+var printedFixRE = cluster.Pattern(`^(?:(.*\b[Ss]ee)|(.+)): (paas(?: [^ ()]*[^ (),;:.])+)([.)]?)$`)
 
 func linkCommands(message string) (all []Part) {
 	for i, line := range strings.Split(message, "\n") {
 		if i > 0 {
 			all = append(all, Part{Text: "\n"})
 		}
-		m := printedFixRE().FindStringSubmatch(line)
-		if m == nil {
-			all = append(all, Part{Text: line})
-			continue
-		}
-		all = append(append(all, withPage(cluster.Fix{Text: m[1] + m[2], Command: m[3], Details: m[2] == ""})...), Part{Text: m[4]})
+		all = append(all, linkCommand(line)...)
 	}
 	return all
+}
+
+func linkCommand(line string) []Part {
+	m := printedFixRE().FindStringSubmatch(line)
+	if m == nil {
+		return []Part{{Text: line}}
+	}
+	f := cluster.Fix{Text: m[1] + m[2], Command: m[3]}
+	if link, ok := pageOf(f.Words()); ok && m[1] != "" {
+		return []Part{{Text: f.Text + " "}, link, {Text: m[4]}}
+	}
+	return append(withPage(f), Part{Text: m[4]})
 }
