@@ -49,12 +49,16 @@ func (n *nodeApp) prismaGenerate(packages ...packageJSON) string {
 	return ""
 }
 
-// hasPrisma8 reports whether a package is certain to get Prisma 8 or later.
+// hasPrisma8 reports whether a package gets Prisma 8 or later. Without a locked version, it gets the newest in its range.
 func (n *nodeApp) hasPrisma8(p packageJSON) bool {
 	older := func(version string) bool { return !inRange(version, ">=8") }
-	if locked := lockedVersions(n.root.lockText(n.tool.lock), "prisma"); len(locked) > 0 && !slices.ContainsFunc(locked, older) {
+	locked := lockedVersions(n.root.lockText(n.tool.lock), "prisma")
+	wanted := fmt.Sprint(cmp.Or(p.Dependencies["prisma"], p.DevDependencies["prisma"]))
+	switch {
+	case len(locked) > 0 && !slices.ContainsFunc(locked, older):
+		return true
+	case len(locked) == 0 && (wanted == "" || wanted == "latest" || inRange("8.999", wanted)):
 		return true
 	}
-	wanted := fmt.Sprint(cmp.Or(p.Dependencies["prisma"], p.DevDependencies["prisma"]))
 	return !strings.ContainsAny(wanted, "<|:") && !older(wanted)
 }

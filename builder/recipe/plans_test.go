@@ -47,6 +47,14 @@ func prisma(version string) tree {
 	return nodeTree(`"start": "node a.js"`, `"devDependencies": {"prisma": `+version+`}`, "prisma.config.ts")
 }
 
+// prismaWorkspace is like prisma for a package on which the app of a workspace depends.
+func prismaWorkspace(version string) tree {
+	return tree{"package.json": `{"workspaces": ["apps/*", "packages/*"]}`,
+		"apps/api/package.json":            `{"name": "api", "scripts": {"start": "node a.js"}, "dependencies": {"db": "*"}}`,
+		"packages/db/package.json":         `{"name": "db", "devDependencies": {"prisma": ` + version + `}}`,
+		"packages/db/prisma/schema.prisma": ""}
+}
+
 func (p planned) with(name, text string) planned {
 	p.files[name] = text
 	return p
@@ -88,9 +96,17 @@ func TestNodeStart(t *testing.T) {
 		"cycle":                 {nodeTree(`"start": "npm run a", "a": "npm start && npm run a"`, ""), []string{"CMD"}},
 		"prisma": {nodeTree(`"start": "node a.js"`, `"dependencies": {"@prisma/client": "7"}, "devDependencies": {"prisma": "7"}`,
 			"prisma/schema.prisma"), []string{"ca-certificates openssl", "$PATH prisma generate"}},
-		"prisma 8":        {prisma(`"^8.0.1"`), []string{"!prisma generate"}},
-		"prisma below 8":  {prisma(`"<8"`), []string{"$PATH prisma generate"}},
-		"prisma 7 with 8": {prisma(`"8", "@prisma/prisma7": "7"`), []string{"$PATH prisma7 generate", "!prisma generate"}},
+		"prisma 8":                {prisma(`"^8.0.1"`), []string{"!prisma generate"}},
+		"prisma latest":           {prisma(`"latest"`), []string{"!prisma generate"}},
+		"prisma any":              {prisma(`"*"`), []string{"!prisma generate"}},
+		"prisma from 7":           {prisma(`">=7"`), []string{"!prisma generate"}},
+		"prisma 7 or 8":           {prisma(`"^7 || ^8"`), []string{"!prisma generate"}},
+		"prisma within 7":         {prisma(`"^7.1"`), []string{"$PATH prisma generate"}},
+		"prisma 7 in a workspace": {prismaWorkspace(`"7"`), []string{"npx prisma generate"}},
+		"prisma 8 in a workspace": {prismaWorkspace(`"latest"`), []string{"apps/api", "!prisma generate"}},
+		"prisma7 in a workspace":  {prismaWorkspace(`"8", "@prisma/prisma7": "7"`), []string{"npx prisma7 generate"}},
+		"prisma below 8":          {prisma(`"<8"`), []string{"$PATH prisma generate"}},
+		"prisma 7 with 8":         {prisma(`"8", "@prisma/prisma7": "7"`), []string{"$PATH prisma7 generate", "!prisma generate"}},
 		"prisma locked at 8": planned{prisma(`"latest"`), []string{"!prisma generate"}}.
 			with("package-lock.json", `{"packages": {"node_modules/prisma": {"version": "8.0.1"}}}`),
 		"prisma locked at 7": planned{prisma(`"latest"`), []string{"$PATH prisma generate"}}.
