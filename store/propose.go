@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -23,6 +24,11 @@ func (s *Store) Propose(ctx context.Context, c command.Command) (command.Outcome
 }
 
 func (s *Store) propose(ctx context.Context, c command.Command) (command.Outcome, error) {
+	if s.cfg.Proposing != nil {
+		if err := s.cfg.Proposing(s, c); err != nil {
+			return command.Outcome{}, err
+		}
+	}
 	if err := command.Authorize(s.State(), c); err != nil {
 		return command.Outcome{}, err
 	}
@@ -43,10 +49,15 @@ func (s *Store) propose(ctx context.Context, c command.Command) (command.Outcome
 		return command.Outcome{}, err
 	}
 	var applied raft.ApplyFuture
+	queued := make(chan struct{})
 	err = s.await(ctx, func() error {
 		applied = r.Apply(data, 0)
+		close(queued)
 		return applied.Error()
 	})
+	if err != nil && ctx.Err() != nil {
+		s.awaitQueued(queued)
+	}
 	if err != nil && ctx.Err() != nil && command.Judged(c) {
 		s.readTerm.Store(0) // c may still commit, so the next check waits for a barrier
 	}
@@ -62,6 +73,16 @@ func (s *Store) propose(ctx context.Context, c command.Command) (command.Outcome
 		return command.Outcome{}, s.unavailable(raft.ErrRaftShutdown)
 	}
 	return res.outcome, res.err
+}
+
+// awaitQueued waits until Raft has a command whose proposer has given up, so that it commits before the commands that
+// clean up after it. The limit is for a leader whose disk stalls.
+func (s *Store) awaitQueued(queued <-chan struct{}) {
+	select {
+	case <-queued:
+	case <-s.gone:
+	case <-time.After(time.Second):
+	}
 }
 
 // await runs op, which waits for Raft, and gives up when ctx ends or Raft has

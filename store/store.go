@@ -38,6 +38,8 @@ type Config struct {
 	// log, which fails with its error. Applied is called for each command, before the new state is published.
 	DiskFault func() error
 	Applied   func(index uint64, entry []byte, before, after *cluster.State)
+	// Proposing is a hook for tests, and may be nil. It is called before each proposal, which fails with its error.
+	Proposing func(*Store, command.Command) error
 }
 
 // drainTime bounds how long Run waits for proposals under way before it stops.
