@@ -44,6 +44,7 @@ type By struct {
 	Actor string    `json:"actor"`
 	At    time.Time `json:"at"`
 	// Source and Request are copied to cluster.Event. They are set from the feature level cluster.LevelUsers on.
+	// In a task, Request is its StepID, and the command's changes become results of that step.
 	Source  string `json:"source,omitempty"`
 	Request string `json:"request,omitempty"`
 	// Caller is whom Authorize checks, or nil if the control plane makes the change itself. It is not stored.
@@ -74,6 +75,7 @@ func Apply(s *cluster.State, index uint64, c Command) (*cluster.State, Outcome, 
 	revokeOrphanedCredentials(c.by(), s, d)
 	d.RemoveEmptyProjects(s)
 	d.AssignProjectIDs(s, c.by().At)
+	recordStepResults(c.by(), s, d)
 	out.Index = index
 	return d.State(), out, nil
 }

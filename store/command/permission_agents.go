@@ -16,6 +16,8 @@ func deniedToAgents(s *cluster.State, c Command) string {
 		return ""
 	case ChangeConfig, CreateRelease, Rollback, ArrangeService, SetAutoscale, LinkApp, JoinProject:
 		return ""
+	case StartTask, CancelTask: // each step is authorized like its route
+		return ""
 	case UpdateProject:
 		project, _ := s.Project(c.Name)
 		return cmp.Or(when(c.File == nil || c.Protected != nil || c.Cloned, "change the settings of a project"),

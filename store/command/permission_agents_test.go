@@ -26,7 +26,7 @@ func refusedToAgent(s *cluster.State, c Command) bool {
 func TestCommandsAreClosedToAgentsUnlessListed(t *testing.T) {
 	open := strings.Fields(`CreateApp UpdateApp Scale Restart AdjustProcess StartBuild FinishBuild ApplyPlan RevokeToken CreateService
 		SetStandby CreateVolume AttachVolume AddDomain SetMaintenance SetUpdates ChangeConfig CreateRelease Rollback ArrangeService
-		LinkApp JoinProject SetAutoscale`)
+		LinkApp JoinProject SetAutoscale StartTask`)
 	for _, entry := range registry[typeUnknown+1:] {
 		name := reflect.TypeOf(entry.zero).Name()
 		if refused := refusedToAgent(&cluster.State{}, entry.zero); refused == slices.Contains(open, name) {

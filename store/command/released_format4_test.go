@@ -37,6 +37,13 @@ var addedSinceFormat4 = map[string]string{
 	"command.AcceptVolumeLoss.AnyNode":    "it needs level 6",
 	"cluster.Declaration.omit_port":       "a release with it needs level 6",
 
+	"cluster.Task.details":           "it is set from level 6 on",
+	"command.StartTask.Details":      "it needs level 6",
+	"command.StartTask.NoWait":       "it needs level 6",
+	"command.AdvanceTask.Checkpoint": "it needs level 6",
+	"command.CancelTask.Interrupt":   "it needs level 6",
+	"command.EndCopy.IfIncomplete":   "it needs level 6",
+
 	"cluster.Secret.Links":         "a value with references needs level 6",
 	"cluster.Link.retired":         "it is set from level 6 on",
 	"cluster.App.successor":        "it is set from level 6 on",

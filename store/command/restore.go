@@ -10,7 +10,7 @@ import (
 
 // Restore returns the state with which node continues from a backup of s.
 func Restore(s *cluster.State, node cluster.NodeID) *cluster.State {
-	s = withoutDataRollbacks(s)
+	s = withoutRunningTasks(withoutDataRollbacks(s))
 	return withNewSequence(withoutUpgrade(withoutCopies(withUnconfirmedPairs(withoutServers(withoutRuns(s), node)))), node)
 }
 

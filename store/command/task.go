@@ -8,8 +8,9 @@ import (
 )
 
 const (
-	// maxRunningTasks limits the tasks of one user that have not ended.
-	maxRunningTasks = 10
+	// maxRunningTasks limits the tasks of one user that have not ended. formerMaxRunningTasks does so below
+	// cluster.LevelTaskResults.
+	maxRunningTasks, formerMaxRunningTasks = 100, 10
 	// keptTasks limits the tasks of the cluster that have ended.
 	keptTasks = 50
 )
@@ -21,6 +22,20 @@ type StartTask struct {
 	ID    cluster.TaskID
 	Token cluster.TokenID
 	Data  cluster.Secret
+
+	// Details has the task's title, locks and uploads. With it, paas itself can start a task without a Token.
+	Details *cluster.TaskDetails `cbor:",omitempty"`
+	// NoWait refuses the task while another one replaces the same data, instead of letting it wait.
+	NoWait bool `cbor:",omitempty"`
+}
+
+func (c StartTask) fieldLevel() int { return taskLevel(c.Details != nil || c.NoWait) }
+
+func taskLevel(hasNewerFields bool) int {
+	if hasNewerFields {
+		return cluster.LevelTaskResults
+	}
+	return 0
 }
 
 func (c StartTask) authorize(p permission) error {
@@ -31,26 +46,50 @@ func (c StartTask) authorize(p permission) error {
 }
 
 func (c StartTask) apply(d *cluster.Draft) (Outcome, error) {
-	token, err := d.State().Token(c.Token)
-	if err != nil {
+	s := d.State()
+	t := cluster.Task{ID: c.ID, State: cluster.TaskRunning, Token: c.Token, Data: c.Data,
+		Index: s.Index(), CreatedBy: c.Actor, CreatedAt: c.At, UpdatedAt: c.At}
+	if token, err := s.Token(c.Token); err == nil {
+		t.User = token.User
+	} else if c.Token != "" || c.Details == nil {
 		return Outcome{}, err
 	}
+	if _, err := s.Task(c.ID); err == nil {
+		return Outcome{}, errUnchanged
+	}
+	limit := formerMaxRunningTasks
+	if s.Settings().FeatureLevel >= cluster.LevelTaskResults {
+		given := cmp.Or(c.Details, &cluster.TaskDetails{})
+		t.Details = &cluster.TaskDetails{Title: oneLine(given.Title), Locks: given.Locks, Uploads: given.Uploads, Token: tokenCopy(s, c.Token)}
+		limit = maxRunningTasks
+	}
+	if err := c.check(s, &t, limit); err != nil {
+		return Outcome{}, err
+	}
+	d.PutTask(t)
+	return Outcome{}, nil
+}
+
+// check refuses t if its user has limit tasks in progress, or if it must not wait for an earlier one.
+func (c StartTask) check(s *cluster.State, t *cluster.Task, limit int) error {
 	running := 0
-	for t := range d.State().Tasks() {
-		if t.ID == c.ID {
-			return Outcome{}, errUnchanged
-		}
-		if t.State == cluster.TaskRunning && t.CreatedBy == c.Actor {
+	for other := range s.Tasks() {
+		if other.State == cluster.TaskRunning && other.CreatedBy == c.Actor {
 			running++
 		}
 	}
-	if running >= maxRunningTasks {
-		return Outcome{}, cluster.Conflict("task", "the task was not started").
-			Because("you already have %d tasks in progress", running).WithHint("wait for one, or cancel it")
+	if running >= limit {
+		return cluster.Conflict("task", "the task was not started").
+			Because("you already have %d tasks in progress", running).WithDetails("wait for one, or cancel it", "paas tasks")
 	}
-	d.PutTask(cluster.Task{ID: c.ID, State: cluster.TaskRunning, Token: c.Token, User: token.User, Data: c.Data,
-		Index: d.State().Index(), CreatedBy: c.Actor, CreatedAt: c.At, UpdatedAt: c.At})
-	return Outcome{}, nil
+	replaces := func(l cluster.TaskLock) bool { return !l.Shared && t.Needs(l) }
+	for _, first := range s.TasksAhead(t) {
+		if c.NoWait && first.CancelledBy == "" && slices.ContainsFunc(first.Details.Locks, replaces) {
+			return cluster.Conflict("volume_used", "nothing was changed").Because("%s is in progress", first.Label()).
+				WithFixes(first.ID.WatchOrCancel()...)
+		}
+	}
+	return nil
 }
 
 // AdvanceTask begins an attempt at Step. With End, it ends the task instead, replaces its Data, and removes the oldest
@@ -61,7 +100,11 @@ type AdvanceTask struct {
 	Step int
 	End  cluster.TaskState
 	Data cluster.Secret
+	// Checkpoint is stored with the step's results, and begins no attempt.
+	Checkpoint []byte `cbor:",omitempty"`
 }
+
+func (c AdvanceTask) fieldLevel() int { return taskLevel(len(c.Checkpoint) > 0) }
 
 func (c AdvanceTask) apply(d *cluster.Draft) (Outcome, error) {
 	found, err := d.State().Task(c.ID)
@@ -71,12 +114,16 @@ func (c AdvanceTask) apply(d *cluster.Draft) (Outcome, error) {
 	t := *found
 	if t.UpdatedAt = c.At; c.Step > t.Step {
 		t.Step, t.Attempts = c.Step, 0
+		t = withDetails(t, func(x *cluster.TaskDetails) { x.Results = cluster.StepResults{} })
 	}
-	if c.End == "" {
-		t.Attempts++
-	} else {
-		t.State, t.Data = c.End, c.Data
+	switch {
+	case c.End != "":
+		t.State, t.Data, t.Details = c.End, c.Data, nil
 		pruneTasks(d, keptTasks-1)
+	case len(c.Checkpoint) > 0:
+		t = withDetails(t, func(x *cluster.TaskDetails) { x.Results.Checkpoint = c.Checkpoint })
+	default:
+		t.Attempts++
 	}
 	d.PutTask(t)
 	return Outcome{}, nil
@@ -94,11 +141,20 @@ func pruneTasks(d *cluster.Draft, keep int) {
 type CancelTask struct {
 	By
 	ID cluster.TaskID
+	// Interrupt lets the rollouts continue that have started. A later command without it cancels those too.
+	Interrupt bool `cbor:",omitempty"`
 }
+
+func (c CancelTask) fieldLevel() int { return taskLevel(c.Interrupt) }
 
 func (c CancelTask) authorize(p permission) error {
 	user, token := p.caller.Credential()
-	if t, err := p.state.Task(c.ID); err == nil && (t.Token == token || user != "" && t.User == user) {
+	switch t, err := p.state.Task(c.ID); {
+	case err == nil && token != "" && t.Token == token:
+		return nil
+	case p.caller.Restriction() != "":
+		return p.caller.Restriction().Refusal("cancel the tasks of others")
+	case err == nil && user != "" && t.User == user:
 		return nil
 	}
 	return p.needDeveloper("")
@@ -109,12 +165,12 @@ func (c CancelTask) apply(d *cluster.Draft) (Outcome, error) {
 	switch {
 	case err != nil:
 		return Outcome{}, err
-	case found.CancelledBy != "":
+	case found.CancelledBy != "" && (c.Interrupt || !found.OwnDetails().Interrupted):
 		return Outcome{}, errUnchanged
 	case found.State != cluster.TaskRunning:
 		return Outcome{}, cluster.Conflict("ended", "the task cannot be cancelled").Because("it has already %s", found.State)
 	}
-	t := *found
+	t := withDetails(*found, func(x *cluster.TaskDetails) { x.Interrupted = c.Interrupt })
 	t.CancelledBy = c.Actor
 	d.PutTask(t)
 	return Outcome{}, nil

@@ -147,6 +147,7 @@ func (c RevokeToken) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if c.Logout {
 		keepIssuedBy(d, c.ID)
+		keepTasksOf(d, c.ID)
 	}
 	d.RemoveToken(c.ID)
 	c.event(d, cluster.Event{Action: "token.revoked", Target: string(t.ID), Text: fmt.Sprintf("token %s revoked", t.Name)})

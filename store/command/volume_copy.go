@@ -315,7 +315,9 @@ func recordCopyFinished(b By, d *cluster.Draft, v *cluster.Volume, problem strin
 	text := v.Operation() + " finished"
 	if problem != "" {
 		text += ", but: " + problem
+		problem = text
 	}
+	recordCopyResult(d, v.Copy.ID, problem)
 	b.event(d, cluster.Event{Action: "copy.finished", App: v.App, Target: string(v.Name), Text: text})
 }
 
@@ -325,12 +327,16 @@ type EndCopy struct {
 	By
 	ID  cluster.CopyID
 	Why string
+	// IfIncomplete leaves a copy alone once its target has all data.
+	IfIncomplete bool `cbor:",omitempty"`
 }
+
+func (c EndCopy) fieldLevel() int { return taskLevel(c.IfIncomplete) }
 
 func (c EndCopy) apply(d *cluster.Draft) (Outcome, error) {
 	s := d.State()
 	targets := s.CopyTargets(c.ID)
-	if len(targets) == 0 {
+	if len(targets) == 0 || c.IfIncomplete && !targets[0].Incomplete {
 		return Outcome{}, errUnchanged
 	}
 	v := targets[0]
@@ -364,6 +370,7 @@ func (c EndCopy) apply(d *cluster.Draft) (Outcome, error) {
 }
 
 func recordCopyFailed(b By, d *cluster.Draft, v *cluster.Volume, why string) {
-	b.event(d, cluster.Event{Action: "copy.failed", App: v.App, Target: string(v.Name),
-		Text: v.Operation() + " was rolled back: " + why})
+	text := v.Operation() + " was rolled back: " + why
+	recordCopyResult(d, v.Copy.ID, text)
+	b.event(d, cluster.Event{Action: "copy.failed", App: v.App, Target: string(v.Name), Text: text})
 }
