@@ -198,7 +198,7 @@ func (c *Client) BackUp(ctx context.Context, app cluster.AppName, volume cluster
 
 func (c *Client) CopyVolume(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in CopyVolume,
 	report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, copyVolumeRoute.Request(copyVolumeInput{app, volume, in}), report)
+	return c.followTask(ctx, c.progress, copyVolumeRoute.Request(copyVolumeInput{app, volume, in}), report)
 }
 
 func (c *Client) BackupStorage(ctx context.Context) (*BackupStorageInfo, error) {

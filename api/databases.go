@@ -139,7 +139,11 @@ func addDatabaseRoutes(t *rest.Table, s DatabaseService) {
 }
 
 func (c *Client) CreateService(ctx context.Context, in CreateService, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, createServiceRoute.Request(withBody[CreateService]{in}), report)
+	q := createServiceRoute.Request(withBody[CreateService]{in})
+	if in.From != "" {
+		return c.followTask(ctx, c.progress, q, report)
+	}
+	return c.progress(ctx, q, report)
 }
 
 func (c *Client) ScaleService(ctx context.Context, name cluster.AppName, in ScaleService) (*DeployResult, error) {

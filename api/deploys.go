@@ -305,11 +305,11 @@ func (c *Client) DeploySource(ctx context.Context, app cluster.AppName, in Deplo
 	if in.Fresh {
 		h.Set(freshHeader, "true")
 	}
-	return c.deploy(ctx, deployRouteFor(in.DryRun).At(string(app)).WithUpload(gzipType, in.Archive).WithHeader(h), report)
+	return c.rehearseOr(in.Rehearse, c.deploy)(ctx, deployRouteFor(in.DryRun).At(string(app)).WithUpload(gzipType, in.Archive).WithHeader(h), report)
 }
 
 func (c *Client) DeployImage(ctx context.Context, app cluster.AppName, in DeployImage, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, deployRouteFor(in.DryRun).At(string(app)).WithBody(in), report)
+	return c.rehearseOr(in.Rehearse, c.progress)(ctx, deployRouteFor(in.DryRun).At(string(app)).WithBody(in), report)
 }
 
 func (c *Client) WatchDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID, report func(Progress)) error {

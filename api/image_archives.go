@@ -78,5 +78,8 @@ func archiveOptionsOf(h http.Header) (in DeployArchive, err error) {
 func (c *Client) DeployArchive(ctx context.Context, app cluster.AppName, in DeployArchive, report func(Progress)) (*DeployResult, error) {
 	options, _ := json.Marshal(in) // it has only strings, numbers and booleans
 	h := http.Header{archiveOptionsHeader: {url.PathEscape(string(options))}}
-	return c.upload(ctx, deployArchiveRoute.At(string(app)).WithHeader(h), in.Archive, report)
+	send := func(ctx context.Context, q rest.Request, report func(Progress)) (*DeployResult, error) {
+		return c.upload(ctx, q, in.Archive, report)
+	}
+	return c.rehearseOr(in.Rehearse, send)(ctx, deployArchiveRoute.At(string(app)).WithHeader(h), report)
 }

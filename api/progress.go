@@ -47,7 +47,7 @@ func (c *Client) progress(ctx context.Context, q rest.Request, report func(Progr
 		if err := json.Unmarshal(line, &p); err != nil {
 			return c.rest.InterruptedError(ctx, fmt.Errorf("read a line: %w", err))
 		}
-		if p.Kind == ProgressDone || p.Kind == ProgressFailed {
+		if p.final() {
 			last = &p
 		}
 		if report != nil {
@@ -95,6 +95,15 @@ type Progress struct {
 	Phase    map[string]int64 `json:"phase_ms,omitempty"` // on done: milliseconds by phase
 	// Resumable names a build that has started, and that the next leader continues if this one fails.
 	Resumable *DeployResult `json:"resumable,omitempty"`
+	// Task is set if the work is a task, and Sequence then increases with each event.
+	Task     cluster.TaskID `json:"task,omitempty"`
+	Sequence uint64         `json:"sequence,omitempty"`
+	// Service names the service or project in an apply. The end of a service does not end the stream.
+	Service string `json:"service,omitempty"`
+}
+
+func (p Progress) final() bool {
+	return (p.Kind == ProgressDone || p.Kind == ProgressFailed) && p.Service == ""
 }
 
 // InstanceNews is one replica's change.
@@ -139,7 +148,7 @@ func (r *reporter) report(p Progress) {
 	if p.At.IsZero() {
 		p.At = time.Now().UTC()
 	}
-	if p.Kind == ProgressDone || p.Kind == ProgressFailed {
+	if p.final() {
 		r.mu.Lock()
 		r.last = &p
 		r.mu.Unlock()

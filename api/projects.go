@@ -121,23 +121,12 @@ func decodeProject(r io.Reader, into any) error {
 }
 
 func serveApply(c echo.Context, s ComposeService) error {
-	r := c.Request()
-	if r.ProtoMajor == 1 { // an unread source would be taken for the next request
-		c.Response().Header().Set("Connection", "close")
-	}
-	var part *multipart.Part
-	parts, err := r.MultipartReader()
-	if err == nil {
-		part, err = parts.NextPart()
-	}
-	if err != nil || part.FormName() != "service" {
-		return cluster.Invalid("body", "invalid request").Because("the body must be %s, starting with the part service", formType).Wrap(err)
-	}
 	var in ApplyService
-	if err := decodeProject(part, &in); err != nil {
+	parts, err := readFirstPart(c, "service", &in)
+	if err != nil {
 		return err
 	}
-	switch part, err = parts.NextPart(); {
+	switch part, err := parts.NextPart(); {
 	case err == nil && part.FormName() == "source":
 		in.Source = part
 	case err != io.EOF:

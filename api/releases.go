@@ -180,5 +180,5 @@ func (c *Client) ReleaseOutput(ctx context.Context, app cluster.AppName, v clust
 }
 
 func (c *Client) Promote(ctx context.Context, app cluster.AppName, in Promote, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, promoteRoute.Request(appBody[Promote]{app, in}), report)
+	return c.followTask(ctx, c.progress, promoteRoute.Request(appBody[Promote]{app, in}), report)
 }

@@ -74,6 +74,8 @@ type Services struct {
 	Tasks        TaskService
 
 	ImageArchives ImageArchiveService
+	TaskProgress  TaskProgressService
+	ProjectTasks  ProjectTaskService
 
 	ProjectRecords ProjectRecordService
 	ProjectAccess  ProjectAccessService
@@ -151,6 +153,8 @@ func addDeliveryRoutes(t *rest.Table, s *Services) {
 	addUpdateRoutes(t, s.Updates)
 	addCatalogRoutes(t, s.Catalogs)
 	addTaskRoutes(t, s.Tasks)
+	addTaskProgressRoutes(t, s.TaskProgress)
+	addProjectTaskRoutes(t, s.ProjectTasks)
 	addBuildRoutes(t, s.Builds)
 	addJobRoutes(t, s.Jobs)
 	addProjectRoutes(t, s.Projects)

@@ -3,6 +3,8 @@ package api
 import (
 	"bytes"
 	"context"
+	"reflect"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -11,15 +13,16 @@ import (
 	"paas/cluster"
 )
 
-// TaskService runs long operations in the background. A task has the rights of the token that started it, and ends with
-// that token. Only its user and cluster-wide developers can see it.
+// TaskService runs long operations in the background. A task has the rights of the token that started it, and ends if
+// that is revoked. Only its user and cluster-wide developers can see it.
 type TaskService interface {
 	// StartTask returns when the first step has begun. If that step is refused, it returns the step's error.
 	StartTask(ctx context.Context, in StartTask) (*TaskInfo, error)
 	// Tasks returns the tasks in progress, without their output.
 	Tasks(ctx context.Context) ([]TaskInfo, error)
 	Task(ctx context.Context, id cluster.TaskID) (*TaskInfo, error)
-	// CancelTask stops the current step, and rolls back its deployments and copies. Finished steps are not undone.
+	// CancelTask stops the current step, and rolls back its deployments and copies. Finished steps are not undone,
+	// and a step that can no longer be undone is finished.
 	CancelTask(ctx context.Context, id cluster.TaskID) error
 }
 
@@ -76,6 +79,19 @@ type StepInfo struct {
 	Action string `json:"action,omitempty"`
 	// Name is the project, the new volume, the target of a link, or the source of a promotion or a restored database.
 	Name string `json:"name,omitempty"`
+	// Title describes the step as it was started, as in "restore volume data of blog". Only the server sets it.
+	Title string `json:"title,omitempty"`
+}
+
+// Operation returns the JSON name of the field that selects the operation of s, or "" if none is set.
+func (s TaskStep) Operation() string {
+	for field, value := range reflect.ValueOf(s).Fields() {
+		if value.Kind() != reflect.String && !value.IsZero() {
+			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+			return name
+		}
+	}
+	return ""
 }
 
 // Describe returns the description of s, and the route whose rule authorizes it.
@@ -156,6 +172,9 @@ type TaskInfo struct {
 	CreatedBy   string            `json:"created_by"`
 	CancelledBy string            `json:"cancelled_by,omitempty"`
 	CreatedAt   time.Time         `json:"created_at"`
+	EndedAt     time.Time         `json:"ended_at,omitzero" required:"false"`
+	WaitsFor    cluster.TaskID    `json:"waits_for,omitempty" doc:"An earlier task on the same data"`
+	Result      string            `json:"result,omitempty" doc:"The last message of a task that has succeeded"`
 	Error       *cluster.Error    `json:"error,omitempty"`
 	// Deployments has the builds and deployments of the current or last step, one entry for each app.
 	Deployments []DeployResult `json:"deployments,omitempty"`

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net/http"
@@ -61,11 +62,11 @@ func (c *Client) upload(ctx context.Context, q rest.Request, body io.Reader, rep
 		w.CloseWithError(err)
 	}()
 	var refusal *Progress
-	res, err := c.progress(sending, q.WithUpload(binaryType, r), func(p Progress) {
+	res, err := c.progress(sending, q.WithUpload(cmp.Or(q.MediaType, binaryType), r), func(p Progress) {
 		if report != nil {
 			report(p)
 		}
-		if p.Kind == ProgressFailed && p.Error != nil {
+		if p.Kind == ProgressFailed && p.final() && p.Error != nil {
 			refusal = &p
 			cancel(p.Error) // the server reads no more
 		}

@@ -56,6 +56,7 @@ var goodLines = map[string][]string{
 	"run":             {"--", "true"}, "cp": {"file", "web.1:/tmp/"}, "proxy": {"5432"}, "runs": {}, "runs list": {},
 	"jobs": {}, "jobs list": {}, "jobs history": {"cleanup"}, "jobs run": {"cleanup", "--detach"},
 	"jobs set": {"cleanup", "@daily", "ok"}, "jobs remove": {"cleanup"},
+	"tasks": {}, "tasks list": {}, "tasks watch": {"k3vq7xw2m5ab"}, "tasks cancel": {"k3vq7xw2m5ab"},
 	"runs stop": {"run.4711"}, "exec": {"web.1", "--", "true"},
 	"settings": {}, "settings list": {}, "settings set": {"build-time=30m"}, "settings unset": {"build-time"},
 	"nodes": {}, "nodes list": {}, "nodes disk": {"node-1"}, "nodes info": {"node-1"}, "nodes label": {"node-1", "disk=ssd"},

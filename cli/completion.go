@@ -142,7 +142,7 @@ var positional = map[string]string{
 	"volumes info": "volume", "volumes attach": "volume", "volumes detach": "volume", "volumes destroy": "volume",
 	"volumes accept-loss": "volume", "releases info": "release", "releases output": "release", "rollback": "release",
 	"ps stop": "process", "ps start": "process", "scale": "scale", "restart": "process", "cp": "file", "runs stop": "run",
-	"jobs run": "job", "jobs remove": "job", "jobs history": "job",
+	"jobs run": "job", "jobs remove": "job", "jobs history": "job", "tasks watch": "task", "tasks cancel": "task",
 	"exec": "instance", "completion": "shell", "help": "command", "templates": "template", "link": "app", "unlink": "app",
 	"builds log": "build", "builds cancel": "build", "deployments watch": "deployment", "deployments cancel": "deployment",
 }
@@ -241,6 +241,11 @@ func namesInApp(ctx context.Context, in *command.Invocation, kind string) (out [
 		list, _ := in.Client.Jobs(ctx, in.App)
 		for _, j := range list {
 			out = append(out, string(j.Name))
+		}
+	case "task":
+		list, _ := in.Client.Tasks(ctx)
+		for _, t := range list {
+			out = append(out, string(t.ID))
 		}
 	case "run":
 		list, _ := in.Client.Runs(ctx, in.App)

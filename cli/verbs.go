@@ -30,7 +30,8 @@ func verbs() *command.Verb {
 		Verbs: []*command.Verb{
 			apps.SampleVerb(), apps.Verb(), deploy.Verb(), deploy.BuildVerb(), apps.OpenVerb(),
 			apps.StatusVerb(), observe.TopVerb(), observe.MetricsVerb(), apps.PsVerb(), observe.LogsVerb(),
-			deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), observe.EventsVerb(), routing.LinksVerb(),
+			deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), observe.TasksVerb(), observe.EventsVerb(),
+			routing.LinksVerb(),
 			apps.ConfigVerb(), apps.ScaleVerb(), apps.AutoscaleVerb(), routing.TrafficVerb(), routing.MaintenanceVerb(),
 			apps.RestartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), deploy.UpdatesVerb(), routing.CacheVerb(),
 			project.ProjectsVerb(), project.PlanVerb(), project.ApplyVerb(), project.ExportVerb(), project.TemplatesVerb(),

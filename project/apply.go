@@ -139,29 +139,49 @@ func (a *applier) release(ctx context.Context, s api.ProjectService) error {
 	}
 	request := api.ApplyService{Project: a.file.Project.Name, Service: s, Skipped: a.file.Project.Skipped,
 		Pull: a.file.Project.Pull, MoveData: a.file.Project.MoveData, IfRelease: plans[i].Latest}
-	if upload, builds := a.file.Contexts[s.Name]; builds && plans[i].NeedsSource {
-		r, w := io.Pipe()
-		defer r.Close()
-		go func() { w.CloseWithError(upload.Archive(ctx, w)) }()
-		request.Source = r
-	}
-	if archive, has := a.file.Archives[s.Name]; has && plans[i].NeedsSource {
-		f, err := archive.Open()
+	if plans[i].NeedsSource {
+		source, err := openSource(ctx, a.file, s.Name)
 		if err != nil {
-			return &ServiceError{Service: s.Name, Err: cluster.Invalid("image_archive", "service %s: cannot read its archive", s.Name).Because("%v", err)}
+			return err
 		}
-		defer f.Close()
-		request.Source = f
+		if source != nil {
+			defer source.Close()
+			request.Source = source
+		}
 	}
 	res, err := a.client.ApplyService(ctx, plans[i].App, request, a.reporter(s.Name))
-	if e, ours := errors.AsType[*cluster.Error](err); ours {
-		named := *e
-		named.Message = "service " + s.Name + ": " + strings.TrimPrefix(e.Message, "service "+s.Name+" ")
-		return &ServiceError{Service: s.Name, Err: &named}
-	}
 	if a.mu.Lock(); err == nil && res != nil && res.Release != 0 {
 		a.releases[s.Name] = res.Release
 	}
 	a.mu.Unlock()
-	return err
+	return OfService(s.Name, err)
+}
+
+// openSource returns the build context or the image archive of a service, or nil if the file has neither.
+func openSource(ctx context.Context, file *compose.Result, service string) (io.ReadCloser, error) {
+	if archive, has := file.Archives[service]; has {
+		f, err := archive.Open()
+		if err != nil {
+			return nil, OfService(service, cluster.Invalid("image_archive", "cannot read its archive").Because("%v", err))
+		}
+		return f, nil
+	}
+	upload, builds := file.Contexts[service]
+	if !builds {
+		return nil, nil
+	}
+	r, w := io.Pipe()
+	go func() { w.CloseWithError(upload.Archive(ctx, w)) }()
+	return r, nil
+}
+
+// OfService returns a *cluster.Error as a *ServiceError, and any other error unchanged.
+func OfService(service string, err error) error {
+	e, ours := errors.AsType[*cluster.Error](err)
+	if !ours {
+		return err
+	}
+	named := *e
+	named.Message = "service " + service + ": " + strings.TrimPrefix(e.Message, "service "+service+" ")
+	return &ServiceError{Service: service, Err: &named}
 }

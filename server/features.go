@@ -50,7 +50,7 @@ func (s *Server) assemble(c Config, began time.Time) error {
 	testApp := func(ctx context.Context, parent *cluster.App, build cluster.BuildID, services []string) (*cluster.App, error) {
 		return temporary.TestApp(ctx, parent, build, services)
 	}
-	pool, sources := s.assembleBuilds(c)
+	pool, sources := s.assembleBuilds(c, sessions)
 	deployer := deploy.New(p, deploy.Config{TestApp: testApp, Images: s.images, Fleet: s.fleet, Peers: s.peers, Node: sessions.Node,
 		LogDir: s.layout.builds(), TempDir: s.layout.tmp(), LogWriter: s.observer.LogWriter, Rehearse: s.rehearse,
 		Pool: pool, Sources: sources})
@@ -94,7 +94,7 @@ func (s *Server) assemble(c Config, began time.Time) error {
 		autoscale.New(p, s.fleet.Loads(), s.observer.Metrics()).Part(),
 		runner.Part(),
 		s.databases.Part(), s.volumes.Part(), s.backups.Part(),
-		s.upgrades.Part(),
+		s.upgrades.Part(), s.tasks.Part(),
 	}, delivery...)...))
 }
 
@@ -158,11 +158,12 @@ func (s *Server) clusterPart(data *backups.Manager) control.Part {
 	}
 }
 
-// join registers the loops, routes and metrics of the parts in their order, and returns their API services.
+// join registers the loops, operations, routes and metrics of the parts in their order, and returns their API services.
 func (s *Server) join(parts ...control.Part) (services api.Services) {
 	for _, p := range parts {
 		s.leader.loops = append(s.leader.loops, p.Leading...)
 		s.always = append(s.always, p.Always...)
+		s.tasks.Register(p.Operations...)
 		for _, r := range p.Routes {
 			s.peers.AddRoute(r)
 		}
@@ -179,7 +180,7 @@ func (s *Server) join(parts ...control.Part) (services api.Services) {
 // mount puts the API and the dashboard behind the listener.
 func (s *Server) mount(c Config, sessions *mesh.SessionServer, services api.Services) error {
 	handler, routes, err := api.NewHandler(api.HandlerConfig{
-		Services: services, Authenticate: s.auth.Authenticate, Called: s.CurrentName, Servers: s.ServerAddresses,
+		Services: withTasks(services, s.tasks.Perform), Authenticate: s.auth.Authenticate, Called: s.CurrentName, Servers: s.ServerAddresses,
 		Git: s.git, Prometheus: s.observer.Metrics(), Exposition: s.observer.Exposition(),
 		Version: c.Version, Logger: c.Logger,
 	})

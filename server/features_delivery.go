@@ -52,7 +52,7 @@ func (s *Server) assembleDelivery(
 		Checked: reviewer.Check})
 	library := catalogs.New(s.Plane, catalogs.Config{Repositories: cmp.Or[catalogs.Repositories](c.Overrides.Catalogs, remotes)})
 	images := imageupdates.New(s.Plane, imageupdates.Config{Pipeline: deployer, BackUp: s.backups.BackUp, Mark: rollbacks.RestorePoint,
-		Open: c.Overrides.Registries})
+		Perform: s.tasks.Perform, Open: c.Overrides.Registries})
 	parts = append(parts, images.Part(), github.Part(), remotes.Part(), reviewer.Part(), ssh.Part(), s.auth.CredentialPart(ssh), library.Part())
 	return parts, remotes.Checkout(s.git.Checkout), nil
 }

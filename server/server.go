@@ -20,6 +20,7 @@ import (
 	"paas/server/auth"
 	"paas/server/control"
 	"paas/server/control/settings"
+	"paas/server/control/tasks"
 	"paas/server/data/backups"
 	"paas/server/data/databases"
 	"paas/server/data/volumes"
@@ -59,6 +60,7 @@ type Server struct {
 	backups     *backups.Manager
 	rehearsals  *rehearsal.Manager
 	tempCopies  *tempcopy.Maker
+	tasks       *tasks.Manager
 	git         *githost.Host
 	commits     *gitops.Manager
 	settings    *settings.Manager
@@ -128,7 +130,7 @@ func (s *Server) open(c Config, now time.Time) error {
 		s.raft = store.NewTransport(self, raftPeers{s.dialer})
 	}
 	state, err := store.Open(store.Config{Dir: l.raft(), Node: self, Transport: s.raft, Logger: c.Logger,
-		HeartbeatTimeout: c.Overrides.RaftTimeout, LeaderLease: c.Overrides.RaftTimeout})
+		HeartbeatTimeout: c.Overrides.RaftTimeout, LeaderLease: c.Overrides.RaftTimeout, Proposing: c.Overrides.Proposing})
 	if err != nil {
 		return err
 	}

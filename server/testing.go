@@ -17,6 +17,8 @@ import (
 	"paas/server/git/githost"
 	"paas/server/observe"
 	"paas/server/projects/catalogs"
+	"paas/store"
+	"paas/store/command"
 )
 
 // Overrides replaces the surroundings of a server in tests; see package servertest. A zero field keeps the real thing.
@@ -32,6 +34,8 @@ type Overrides struct {
 	Prober issuance.Prober
 	// RaftTimeout replaces Raft's timeouts and its lease.
 	RaftTimeout time.Duration
+	// Proposing is that of store.Config.
+	Proposing func(*store.Store, command.Command) error
 	// Images replaces builder.New.
 	Images func(builder.Config) (deploy.Images, error)
 }

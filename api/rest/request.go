@@ -54,6 +54,22 @@ func newRequestID() string {
 	return hex.EncodeToString(b[:])
 }
 
+// HeaderTask has a new random ID for the task that a request starts. That task then outlasts the connection.
+const HeaderTask = "Paas-Task"
+
+type taskKey struct{}
+
+// TaskID returns the unchecked HeaderTask of the request of ctx, or "".
+func TaskID(ctx context.Context) string {
+	id, _ := ctx.Value(taskKey{}).(string)
+	return id
+}
+
+// WithTaskID returns a context for which TaskID returns id.
+func WithTaskID(ctx context.Context, id string) context.Context {
+	return context.WithValue(ctx, taskKey{}, id)
+}
+
 type staleKey struct{}
 
 // Stale reports whether the caller accepts this server's possibly stale state (?stale=true).

@@ -187,7 +187,7 @@ func (s *StreamWriter) beat(ctx context.Context) {
 
 // ServeStream runs fn with a writer of the given format. The route's handler must return the result.
 func ServeStream(c echo.Context, f Format, fn func(context.Context, *StreamWriter) error) error {
-	ctx, cancel := context.WithCancel(c.Request().Context())
+	ctx, cancel := context.WithCancel(WithTaskID(c.Request().Context(), c.Request().Header.Get(HeaderTask)))
 	defer cancel()
 	w := &StreamWriter{form: f, res: c.Response(), http: http.NewResponseController(c.Response()), gone: cancel,
 		turn: make(chan struct{}, 1)}

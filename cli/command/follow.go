@@ -45,8 +45,8 @@ func (in *Invocation) Follow(ctx context.Context, leave func() DetachNotice,
 		}
 		r.show(p)
 	})
-	if e, ok := errors.AsType[*cluster.Error](err); ok && e.Code == api.CodeBuildContinues && waiting.Err() != nil {
-		// The build could not be cancelled, which changes the notice but not the exit code.
+	if e, ok := errors.AsType[*cluster.Error](err); ok && (e.Code == api.CodeBuildContinues || e.Code == api.CodeTaskContinues) && waiting.Err() != nil {
+		// The work could not be cancelled, which changes the notice but not the exit code.
 		err, leave = waiting.Err(), func() DetachNotice { return DetachNotice{Message: e.Error(), Hint: e.Hint} }
 	}
 	r.close(stepEnd(waiting, err))
@@ -208,7 +208,7 @@ func (in *Invocation) Report(res *api.DeployResult, took time.Duration) error {
 // ErrWaited ends a wait early without a failure.
 var ErrWaited = errors.New("seen enough")
 
-// TaskFlags returns WaitFlags without --detach, for work that stops when the client disconnects.
+// TaskFlags returns WaitFlags without --detach, for work that stops when the user no longer waits.
 func TaskFlags(own ...cli.Flag) []cli.Flag {
 	return slices.DeleteFunc(WaitFlags(own...), func(f cli.Flag) bool { return f.Names()[0] == "detach" })
 }

@@ -3,13 +3,10 @@ package command
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
-	"paas/api"
 	"paas/cluster"
-	"paas/internal/wait"
 )
 
 // projectFlag returns --project, with the short form -p unless the verb uses that itself.
@@ -56,54 +53,3 @@ func (in *Invocation) SelectProjectApps(ctx context.Context) error {
 
 // Unit returns the selected app or project.
 func (in *Invocation) Unit() cluster.Unit { return cluster.Unit{App: in.App, Project: in.Project} }
-
-const (
-	// taskPoll is the interval at which FollowTask asks for news.
-	taskPoll = 500 * time.Millisecond
-	// taskOutage is how long FollowTask waits for a cluster without a leader.
-	taskOutage = 2 * time.Minute
-)
-
-// FollowTask starts a task with one step, and shows its progress until it ends. The task continues after an interruption, and
-// across a leader change. status is the command that shows the result later.
-func (in *Invocation) FollowTask(ctx context.Context, step api.TaskStep, status string) error {
-	task, err := in.Client.StartTask(ctx, api.StartTask{Steps: []api.TaskStep{step}})
-	if err != nil {
-		return err
-	}
-	return in.WatchTask(ctx, task, status)
-}
-
-// WatchTask is FollowTask for a task that has started. It updates task.
-func (in *Invocation) WatchTask(ctx context.Context, task *api.TaskInfo, status string) error {
-	leave := func() DetachNotice {
-		return DetachNotice{Message: "the work continues on the server", Hint: "check its progress: " + status}
-	}
-	return in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
-		var shown time.Time
-		for heard := time.Now(); ; {
-			for _, p := range task.Output {
-				if p.At.After(shown) {
-					shown = p.At
-					report(p)
-				}
-			}
-			switch {
-			case task.Error != nil:
-				return task.Error
-			case task.State == cluster.TaskCancelled:
-				return cluster.Conflict("cancelled", "the task was cancelled by %s", task.CancelledBy)
-			case task.State != cluster.TaskRunning:
-				return nil
-			}
-			if err := wait.Sleep(ctx, taskPoll); err != nil {
-				return err
-			}
-			if next, err := in.Client.Task(ctx, task.ID); err == nil {
-				*task, heard = *next, time.Now()
-			} else if cluster.KindOf(err) != cluster.KindUnavailable || time.Since(heard) > taskOutage {
-				return err
-			}
-		}
-	})
-}

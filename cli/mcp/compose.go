@@ -92,7 +92,7 @@ func (s *server) apply(ctx context.Context, in applyArguments) (any, error) {
 		return outcome{State: stateSucceeded}, nil
 	}
 	return s.perform(ctx, apps, func(ctx context.Context, op *operation) error {
-		releases, err := project.Apply(ctx, s.client, file, plan, func(string) func(api.Progress) { return op.report })
+		releases, err := project.ApplyInTask(ctx, s.client, file, plan, func(string) func(api.Progress) { return op.report })
 		op.update(func(o *outcome) { o.Releases = releases })
 		return err
 	})

@@ -80,9 +80,12 @@ func newApplier(in *command.Invocation, plan localPlan) *applier {
 }
 
 func (a *applier) apply(ctx context.Context, file *compose.Result) (err error) {
-	a.result.Releases, err = project.Apply(ctx, a.Client, file, a.result.Plan.ProjectPlan, a.reporter)
+	a.result.Releases, err = project.ApplyInTask(ctx, a.Client, file, a.result.Plan.ProjectPlan, a.reporter)
 	if failed, ok := errors.AsType[*project.ServiceError](err); ok {
 		err = &display.LogError{Err: failed.Err, Log: a.logs[failed.Service]}
+	}
+	if e, ok := errors.AsType[*cluster.Error](err); ok && e.Code == api.CodeTaskContinues && ctx.Err() != nil {
+		return display.Interrupted(e.Error(), e.Hint)
 	}
 	if ctx.Err() != nil {
 		return display.Interrupted("the project is partly applied; rollouts that have started continue", "finish it: "+a.RetryLine())

@@ -187,6 +187,6 @@ func afterLostConnection(err error, app cluster.AppName) error {
 	if !ok || e.Code != "broken" {
 		return err
 	}
-	return e.Because("if the leader was lost, the operation continues and the next leader finishes it; otherwise it is rolled back").
+	return e.Because("the operation may continue on the server").
 		WithHint(fmt.Sprintf("watch it: paas events -f -a %s\nsee its state, and how to cancel it: paas volumes -a %[1]s", app))
 }

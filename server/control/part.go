@@ -22,6 +22,8 @@ type Part struct {
 	Routes []PeerRoute
 	// API sets the feature's services; nil if it has none.
 	API func(*api.Services)
+	// Operations are the kinds of long work that tasks can run.
+	Operations []Operation
 	// Metrics returns the samples that the leader records for the feature; nil if it has none.
 	Metrics func(*cluster.State) []metric.SampleSet
 }

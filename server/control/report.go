@@ -142,14 +142,19 @@ func (t *OutputTerminal) Send(_ context.Context, f mesh.Frame) error {
 // reports the part's end as a step.
 func (r *Report) Prefixed(name string) func(api.Progress) {
 	return func(p api.Progress) {
-		if p.Text != "" {
-			p.Text = name + ": " + p.Text
-		}
-		if p.Kind == api.ProgressDone {
-			p.Kind = api.ProgressStep
-		}
-		if p.Kind != api.ProgressStep || p.Text != "" {
+		if p, shown := WithPrefix(name, p); shown {
 			r.Send(p)
 		}
 	}
+}
+
+// WithPrefix returns p as Report.Prefixed passes it on, and false if that drops it.
+func WithPrefix(name string, p api.Progress) (api.Progress, bool) {
+	if p.Text != "" {
+		p.Text = name + ": " + p.Text
+	}
+	if p.Kind == api.ProgressDone {
+		p.Kind = api.ProgressStep
+	}
+	return p, p.Kind != api.ProgressStep || p.Text != ""
 }

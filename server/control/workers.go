@@ -35,8 +35,8 @@ func (p *Plane) Repeat(ctx context.Context, every time.Duration, app cluster.App
 	}
 }
 
-// RunTask runs a long operation on an app's data and reports its result. refusal is the error message if it fails.
-func (p *Plane) RunTask(
+// RunReported runs a long operation on an app's data and reports its result. refusal is the error message if it fails.
+func (p *Plane) RunReported(
 	ctx context.Context, app cluster.AppName, send func(api.Progress), refusal string, work func(*Report) (string, error),
 ) (*api.DeployResult, error) {
 	if _, _, err := p.FindApp(ctx, app); err != nil {

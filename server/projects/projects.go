@@ -35,6 +35,7 @@ type Jobs interface {
 
 // Config configures a Manager.
 type Config struct {
+	Perform   control.PerformFunc
 	Deployer  *deploy.Deployer
 	Databases Databases
 	Jobs      Jobs
@@ -64,7 +65,8 @@ func New(p *control.Plane, c Config) *Manager {
 
 // Part returns the API services of projects. They use those of apps.
 func (m *Manager) Part() control.Part {
-	return control.Part{API: func(all *api.Services) {
+	return control.Part{Operations: []control.Operation{m.operation()}, API: func(all *api.Services) {
+		all.ProjectTasks = m
 		all.Projects, all.ProjectRecords, all.ProjectAccess, m.services = m, records{m}, records{m}, all
 	}}
 }

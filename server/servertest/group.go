@@ -114,7 +114,7 @@ func (h *Host) Adopt(name string) *Host {
 	h.T.Helper()
 	other := &Host{T: h.T, Name: name, Listen: heldport.Address(h.T), Prober: h.Prober, Catalogs: h.Catalogs, Registry: h.Registry,
 		Dir: filepath.Join(h.T.TempDir(), name), Images: &StubImages{Real: h.Images.Real}, Agent: NewStubAgent(h.T),
-		Log: &fixture.Log{}, Token: h.Token, RaftTimeout: h.RaftTimeout}
+		Log: &fixture.Log{}, Token: h.Token, RaftTimeout: h.RaftTimeout, Proposing: h.Proposing}
 	other.Agent.Programs, other.Agent.MemoryBytes = h.Agent.Programs, h.Agent.MemoryBytes
 	h.T.Cleanup(func() {
 		if other.Stop != nil {

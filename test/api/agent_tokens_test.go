@@ -26,7 +26,8 @@ const (
 		read-logs search-logs get-metrics list-events follow-events list-alerts list-nodes list-config list-domains list-ports
 		list-autoscale list-jobs list-job-runs list-runs list-volumes list-projects show-project list-project-config plan-project preview`
 	agentsWrite = `create-app update-app deploy preview-deploy rebuild cancel-build cancel-deployment promote-deployment rollback scale
-		restart adjust-process set-autoscale change-config prepare-project apply-service deploy-archive`
+		restart adjust-process set-autoscale change-config prepare-project apply-service deploy-archive
+		apply-project watch-task interrupt-task`
 )
 
 // storeMarkers puts a secret into every place that keeps one, and returns them by place.

@@ -31,6 +31,7 @@ viewer app: show-app list-autoscale show-traffic list-builds show-build list-con
 viewer app: list-processes list-releases show-release list-access list-volumes get-volume
 developer cluster: create-app create-service
 developer any: plan-project prepare-project start-task list-tasks show-task cancel-task
+developer any: apply-project list-recent-tasks watch-task interrupt-task
 viewer any: export-project list-projects show-project list-project-access list-project-config diff-projects get-project-source list-project-reviews
 developer cluster: create-project
 developer any: update-project create-project-app reveal-project-file export-project-config change-project-config watch-project-config

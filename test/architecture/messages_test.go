@@ -33,8 +33,6 @@ var messageReaders = map[string]string{
 	"server/git/gitssh/bridge.go":  "it only calls a token a key",
 	"project/compose/extension.go": "it shows the errors of paas.toml for x-paas",
 	"ui/tasks/task.go":             "it finds the lines of a build that end with a command",
-
-	"server/control/tasks/resume.go": "it follows a copy through its events",
 }
 
 func TestNoDecisionDependsOnTheWordsOfAMessage(t *testing.T) {

@@ -53,7 +53,7 @@ func (m *model) applyProject(file *compose.Result, answer consent) error {
 	m.askPlan(plan)
 	file.Project.MoveData = answer(plan.Moves) && len(plan.Moves) > 0
 	return m.compareWithPlan(plan, func() error {
-		return servertest.ErrorOf(project.Apply(m.ctx(), m.client(), file, plan, func(string) func(api.Progress) { return func(api.Progress) {} }))
+		return servertest.ErrorOf(project.ApplyInTask(m.ctx(), m.client(), file, plan, func(string) func(api.Progress) { return func(api.Progress) {} }))
 	})
 }
 

@@ -100,6 +100,9 @@ func pageOf(words []string) (link Part, ok bool) {
 		} else if !strings.Contains(address, "ARG") {
 			return Part{places[i].name, address}, true
 		}
+		if words[0] == "tasks" && at < len(words) { // an ID is no app's name
+			return Part{places[i].name, strings.Replace(address, "ARG", url.PathEscape(words[at]), 1)}, true
+		}
 		if at == 0 || at == len(words) || cluster.AppName(words[at]).Validate() != nil {
 			return Part{Text: places[i].name}, true
 		}

@@ -11,7 +11,8 @@ type place struct {
 
 // places also has the commands that need a host or local files. The manual explains those.
 var places = []place{
-	{"apps", "the Overview page", "/"},
+	{"apps,tasks", "the Overview page", "/"},
+	{"tasks watch,tasks cancel", "the task's page", "/tasks/ARG"},
 	{"status,ps,restart,maintenance", "the app's Overview page", "/apps/APP"},
 	{"apps create,templates,sample", "the New page", "/new"},
 	{"apps update,apps rename,apps destroy,git,traffic,cache,updates", "the app's Settings page", "/apps/APP/settings"},

@@ -50,6 +50,8 @@ var wordings = map[string]wording{
 	"backup on":     {"Turning on automatic backups of APP", "Automatic backups are on", "/backups", ""},
 	"backup off":    {"Turning off automatic backups of APP", "Automatic backups are off", "/backups", ""},
 
+	"copy clone": {"Copying to volume NAME", "Volume NAME has the copy", "/volumes", ""},
+	"copy move":  {"Moving a volume of APP", "The volume is moved", "/volumes", "The old data is kept in volume NAME until you destroy it."},
 	"copy restore": {"Restoring to volume NAME", "Volume NAME is restored", "/volumes",
 		"The original volume is unchanged. Attach NAME at another path to read the restored files."},
 	"copy in-place": {"Restoring APP in place", "The data is restored", "/volumes",

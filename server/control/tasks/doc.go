@@ -1,6 +1,3 @@
-// Package tasks runs long operations without a client, such as those that the dashboard starts.
-//
-// A task's steps and position are in the state, so a new leader continues it. Each step calls the same services as the
-// operation's route, with the rights of the token that started the task. The changes of a step carry its ID in the audit
-// log. That tells the next leader whether to follow what the step has committed, or to run it again.
+// Package tasks runs long work on the leader, without a client. It knows no feature: each registers its
+// control.Operation values in its Part. DESIGN.md explains how a task survives a leader change and is cancelled.
 package tasks

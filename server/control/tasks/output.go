@@ -1,40 +1,65 @@
 package tasks
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/internal/wait"
+	"paas/server/control"
 )
 
-// A task's output is limited to maxOutput reports, and a line of a build to maxLine bytes.
-const maxOutput, maxLine = 500, 500
+const (
+	// A task's output is limited to maxOutput reports, and a line of a build to maxLine bytes.
+	maxOutput, maxLine = 500, 500
+	// maxSummary limits the reports that are stored with a task.
+	maxSummary = 100
+	// maxUnreadBytes limits the lines that wait for a slow client, which must not delay the task.
+	maxUnreadBytes = 4 << 20
+	// reportBytes is about the size of a report without its text.
+	reportBytes = 200
+)
 
 // output is the latest progress of a task. It is only in the leader's memory, because logs never go through Raft.
 type output struct {
+	id cluster.TaskID
 	// begun is closed by begin: at the first progress, or after the task has ended.
 	begun chan struct{}
 	begin func()
 
-	mu      sync.Mutex
-	reports []api.Progress // guarded by mu
+	mu        sync.Mutex // guards the following fields, and those of the followers
+	reports   []api.Progress
+	sequence  uint64
+	followers map[*follower]bool
 }
 
 func (m *Manager) outputOf(id cluster.TaskID) *output {
 	begun := make(chan struct{})
-	o, _ := m.outputs.LoadOrStore(id, &output{begun: begun, begin: sync.OnceFunc(func() { close(begun) })})
+	o, _ := m.outputs.LoadOrStore(id, &output{id: id, begun: begun, begin: sync.OnceFunc(func() { close(begun) }), followers: map[*follower]bool{}})
 	return o.(*output)
 }
 
-// pruneOutputs drops the output of the tasks that the state no longer has.
+// pruneOutputs drops the output of the tasks that the state no longer has. One with a follower may be about to start.
 func (m *Manager) pruneOutputs() {
-	for id := range m.outputs.Range {
-		if _, err := m.Store.State().Task(id.(cluster.TaskID)); err != nil {
+	for id, value := range m.outputs.Range {
+		o := value.(*output)
+		o.mu.Lock()
+		if _, err := m.Store.State().Task(o.id); err != nil && o.sequence != 0 && len(o.followers) == 0 {
 			m.outputs.Delete(id)
 		}
+		o.mu.Unlock()
 	}
+}
+
+// report returns the Report of a leader whose state has index. Its sequences are above those of earlier leaders.
+func (o *output) report(index uint64) *control.Report {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.sequence = max(o.sequence, index<<20)
+	return control.NewReport(o.add)
 }
 
 func isProgress(p api.Progress) bool { return p.Kind != api.ProgressFailed }
@@ -43,6 +68,14 @@ func isProgress(p api.Progress) bool { return p.Kind != api.ProgressFailed }
 func (o *output) add(p api.Progress) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	o.sequence++
+	p.Task, p.Sequence, p.Resumable = o.id, o.sequence, nil // the task repeats its builds itself
+	if p.Result != nil {                                    // its sender may still complete it
+		p.Result = new(*p.Result)
+	}
+	for f := range o.followers {
+		f.add(p)
+	}
 	if p.Kind == api.ProgressLine && len(p.Text) > maxLine {
 		p.Text = strings.ToValidUTF8(p.Text[:maxLine], "") + "…"
 	}
@@ -58,8 +91,83 @@ func (o *output) add(p api.Progress) {
 	}
 }
 
-func (o *output) all() []api.Progress {
+// with returns the reports, followed by those of a task's summary that another leader has made since.
+func (o *output) with(summary []api.Progress) []api.Progress {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return slices.Clone(o.reports)
+	return slices.Concat(o.reports, after(o.sequence, summary))
+}
+
+// summary returns the value for data.Summary.
+func (o *output) summary() []api.Progress {
+	all := slices.DeleteFunc(o.with(nil), func(p api.Progress) bool { return p.Kind != api.ProgressDone && p.Kind != api.ProgressWarning })
+	return all[max(0, len(all)-maxSummary):]
+}
+
+func after(sequence uint64, all []api.Progress) []api.Progress {
+	return slices.DeleteFunc(slices.Clone(all), func(p api.Progress) bool { return p.Sequence <= sequence })
+}
+
+// flatten moves the names of services into the texts, as api.TaskInfo has them.
+func flatten(all []api.Progress) (flat []api.Progress) {
+	for _, p := range all {
+		shown := true
+		if p.Service != "" {
+			p, shown = control.WithPrefix(p.Service, p)
+		}
+		if p.Service = ""; shown {
+			flat = append(flat, p)
+		}
+	}
+	return flat
+}
+
+// follower receives the reports of an output in full.
+type follower struct {
+	of                   *output
+	news                 chan struct{} // capacity 1
+	unread               []api.Progress
+	unreadBytes, dropped int
+	sequence             uint64 // of the last report that was taken
+}
+
+// follow returns a follower that begins with the reports after a sequence. The caller must close it.
+func (o *output) follow(sequence uint64) *follower {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	f := &follower{of: o, news: make(chan struct{}, 1), unread: after(sequence, o.reports), sequence: sequence}
+	o.followers[f] = true
+	return f
+}
+
+func (f *follower) close() {
+	f.of.mu.Lock()
+	defer f.of.mu.Unlock()
+	delete(f.of.followers, f)
+	f.of.sequence = max(f.of.sequence, 1) // so that the output of a refused task is pruned too
+}
+
+func (f *follower) add(p api.Progress) {
+	if f.unreadBytes > maxUnreadBytes && p.Kind == api.ProgressLine {
+		f.dropped++
+		return
+	}
+	f.unread, f.unreadBytes = append(f.unread, p), f.unreadBytes+reportBytes+len(p.Text)
+	wait.Notify(f.news)
+}
+
+// take returns the unread reports, including those of a task's summary.
+func (f *follower) take(summary []api.Progress) []api.Progress {
+	f.of.mu.Lock()
+	defer f.of.mu.Unlock()
+	all := f.unread
+	if len(all) > 0 {
+		f.sequence = all[len(all)-1].Sequence
+	}
+	if f.dropped > 0 {
+		all = append(all, api.Progress{Kind: api.ProgressWarning, Task: f.of.id,
+			Text: fmt.Sprintf("%d lines were skipped, because the connection is too slow", f.dropped)})
+	}
+	f.unread, f.unreadBytes, f.dropped = nil, 0, 0
+	return append(all, after(f.sequence, summary)...)
 }

@@ -1,14 +1,15 @@
 package tasks_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/server/servertest"
+	"paas/store/command"
 )
 
 func deployImage(app cluster.AppName) api.TaskStep {
@@ -83,28 +84,22 @@ func TestALaterStepSparesANewAppOfTheSameName(t *testing.T) {
 
 func TestAnInterruptedStepIsRepeatedOnlyIfThatIsSafe(t *testing.T) {
 	for reason, c := range map[string]struct {
-		prune    bool
 		restarts int
 		outage   time.Duration
 	}{
-		"not safe to repeat": {prune: true, restarts: 1},
-		"too often":          {restarts: 4},
-		"too long ago":       {restarts: 1, outage: 3 * time.Hour},
+		"too often":    {restarts: 4},
+		"too long ago": {restarts: 1, outage: 3 * time.Hour},
 	} {
 		servertest.RunInBubble(t, reason, func(t *testing.T) {
 			h := servertest.NewHost(t)
-			step := gatedProject(h)
-			step.Project.Prune = c.prune
-			id := startUntilGate(h, step)
-			for range c.restarts {
+			id := startUntilGate(h, gatedProject(h))
+			for i := range c.restarts {
 				h.Stop()
 				servertest.PassTime(c.outage)
 				h.Start()
 				h.Await("the step continues", func() bool {
-					task, err := h.Client.Task(t.Context(), id)
-					return err == nil && slices.ContainsFunc(task.Output, func(p api.Progress) bool {
-						return strings.HasPrefix(p.Text, "Continuing")
-					})
+					task, err := h.Server.Store.State().Task(id)
+					return err == nil && task.Attempts == i+2
 				})
 			}
 			h.Agent.OpenGate("gate")
@@ -128,5 +123,45 @@ func TestATaskAppliesOnlyTheAcceptedPlan(t *testing.T) {
 		if servertest.WantKind(t, err, cluster.KindConflict, "plan_stale"); h.LatestOf("shop-web") != before {
 			t.Error("the outdated plan was applied")
 		}
+	})
+}
+
+func TestAResumedPruneSparesAServiceThatWasAddedMeanwhile(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		step := gatedProject(h)
+		step.Project.Prune = true
+		id := startUntilGate(h, step)
+		h.Must(h.ApplySteps(h.Translate(`services: {added: {image: x}}`), 2))
+		h.Restart()
+		h.Agent.OpenGate("gate")
+		if wantFailure(h, id, 0, "new confirmation"); h.Server.Store.State().LookupApp("shop-added") == nil {
+			t.Error("the added service was destroyed")
+		}
+	})
+}
+
+func TestATaskResumesWithoutTheAuditLog(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		id := startUntilGate(h, gatedProject(h))
+		for range cluster.KeptEvents {
+			h.Propose(command.Audit{By: control.Platform(), Action: "files.read", Text: "a file was read"})
+		}
+		h.Restart()
+		h.Agent.OpenGate("gate")
+		if h.WantTask(id, cluster.TaskSucceeded); h.LatestOf("shop-one") != 1 || h.LatestOf("shop-two") != 1 {
+			t.Errorf("the services are at %s and %s", h.LatestOf("shop-one"), h.LatestOf("shop-two"))
+		}
+	})
+}
+
+func TestARestoredClusterRunsNoTaskAgain(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		id := startUntilGate(h, gatedProject(h))
+		backup, _ := h.Backup(false)
+		h.Replace(backup)
+		wantFailure(h, id, 0, "restored from a backup")
 	})
 }

@@ -4,18 +4,16 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"sync"
 	"time"
 
-	"paas/api"
-	"paas/api/rest"
 	"paas/cluster"
 	"paas/internal/wait"
 	"paas/server/control"
 	"paas/store/command"
 )
 
-var errCancelled = cluster.Conflict("cancelled", "the task was cancelled")
+// nodeWait limits how long an inherited task waits for the nodes to find the new leader.
+const nodeWait = 15 * time.Second
 
 func runningTasks(st *cluster.State) (ids []cluster.TaskID) {
 	for t := range st.Tasks() {
@@ -28,19 +26,19 @@ func runningTasks(st *cluster.State) (ids []cluster.TaskID) {
 
 // runTasks drives every task to its end, until ctx ends.
 func (m *Manager) runTasks(ctx context.Context) error {
+	began := m.Store.State().Index()
 	return control.ForEach(ctx, m.Plane, cluster.Diff.TasksChanged, runningTasks, func(ctx context.Context, id cluster.TaskID) {
 		defer m.pruneOutputs()
 		defer m.outputOf(id).begin()
 		if t, err := m.Store.State().Task(id); err == nil && t.State == cluster.TaskRunning {
-			m.runTask(ctx, t)
+			m.runTask(ctx, &step{Manager: m, task: t, inherited: t.Index <= began, stale: time.Since(t.UpdatedAt) > control.MaxTaskPause})
 		}
 	})
 }
 
-// advance proposes c until that succeeds, or the term ends.
-func (m *Manager) advance(ctx context.Context, c command.AdvanceTask) bool {
+// propose proposes c until that succeeds, or the term ends.
+func (m *Manager) propose(ctx context.Context, c command.Command) bool {
 	for range wait.Attempts(ctx) {
-		c.By = control.Platform()
 		if _, err := m.Store.Propose(ctx, c); err == nil {
 			return true
 		}
@@ -49,22 +47,29 @@ func (m *Manager) advance(ctx context.Context, c command.AdvanceTask) bool {
 }
 
 // runTask runs the remaining steps and records the result, unless the term ends first.
-func (m *Manager) runTask(ctx context.Context, t *cluster.Task) {
-	id, stale := t.ID, time.Since(t.UpdatedAt) > maxAge
-	end := command.AdvanceTask{ID: id, Step: t.Step, End: cluster.TaskSucceeded}
-	d, failure := m.open(t)
-	for i := t.Step; failure == nil && i < len(d.Inputs); i++ {
-		s := m.stepOf(m.Store.State(), t, d, i)
-		if s.stale = stale; !m.advance(ctx, command.AdvanceTask{ID: id, Step: i}) {
+func (m *Manager) runTask(ctx context.Context, s *step) {
+	id, output := s.task.ID, m.outputOf(s.task.ID)
+	end := command.AdvanceTask{ID: id, Step: s.task.Step, End: cluster.TaskSucceeded}
+	d, failure := m.open(s.task)
+	s.data, s.report = d, output.report(m.Store.State().Index())
+	if s.task.Attempts > 0 {
+		s.report.Step("Continuing after a restart or a leader change")
+	}
+	if s.inherited {
+		m.awaitNodes(ctx)
+	}
+	failure = cmp.Or(failure, m.awaitLocks(ctx, s.report, id))
+	for s.index = s.task.Step; failure == nil && s.index < len(d.Inputs); s.index++ {
+		if end.Step = s.index; !m.propose(ctx, command.AdvanceTask{By: control.Platform(), ID: id, Step: s.index}) {
 			return
 		}
-		end.Step, failure = i, s.supervise(ctx)
-		d.Deployments = s.deployments(m.Store.State())
+		d.Result, failure = s.run(ctx)
+		d.Deployments = s.newAttempt().Deployments()
 	}
 	if m.TermEnded(ctx) { // the next leader continues the step
 		return
 	}
-	if e, known := errors.AsType[*cluster.Error](failure); e == errCancelled {
+	if e, known := errors.AsType[*cluster.Error](failure); e == control.ErrTaskCancelled {
 		end.End = cluster.TaskCancelled
 	} else if known && e.Kind != cluster.KindInternal {
 		end.End, d.Error = cluster.TaskFailed, e
@@ -72,80 +77,42 @@ func (m *Manager) runTask(ctx context.Context, t *cluster.Task) {
 		m.Log.Error("internal error during a task", "err", failure)
 		end.End, d.Error = cluster.TaskFailed, cluster.Errorf(cluster.KindInternal, "internal", "%s", control.ErrorLine(failure))
 	}
-	d.Inputs = nil
-	end.Data, _ = m.seal(id, d) // StartTask has sealed the same types with the same key
-	m.advance(ctx, end)
+	d.Inputs, d.Summary, end.By = nil, output.summary(), control.Platform()
+	end.Data, _ = m.seal(id, d) // start has sealed the same types with the same key
+	m.propose(ctx, end)
 }
 
-// supervise runs the step, and stops it if the task is cancelled or loses its rights.
-func (s *step) supervise(term context.Context) error {
-	ctx, stop := context.WithCancelCause(rest.WithRequest(control.Repeated(term), s.id, s.data.Address))
-	in := s.in // the watcher needs its own copy, because a resumed clone changes s.in
-	actor, err := s.authorize(s.Store.State(), in)
-	var watcher sync.WaitGroup
-	if err == nil {
-		watcher.Go(func() {
-			why := s.Until(ctx, func(st *cluster.State) (bool, error) { _, err := s.authorize(st, in); return false, err })
-			s.rollBackIfCancelled(term) // first, so that the operation cleans up as after any failed deployment
-			stop(why)
-		})
-		if err = s.runOrResume(rest.WithActor(ctx, actor)); err != nil {
-			err = cmp.Or(context.Cause(ctx), err)
+// awaitNodes waits until the nodes that are up have connected to this leader, for at most nodeWait.
+func (m *Manager) awaitNodes(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, nodeWait)
+	defer cancel()
+	for n := range m.Store.State().Nodes() {
+		for n.State == cluster.NodeUp && !m.config.Connected(n.ID) {
+			if wait.Sleep(ctx, 100*time.Millisecond) != nil {
+				return
+			}
 		}
 	}
-	stop(nil)
-	if watcher.Wait(); err != nil && s.rollBackIfCancelled(term) { // again, for what the operation committed meanwhile
-		return errCancelled
-	}
-	return err
 }
 
-// authorize returns the actor of the step, or the reason why it must not continue.
-func (s *step) authorize(st *cluster.State, in api.TaskStep) (rest.Actor, error) {
-	if t, err := st.Task(s.task.ID); err != nil || t.CancelledBy != "" {
-		return rest.Actor{}, errCancelled
-	}
-	token, err := st.Token(s.task.Token)
-	if err != nil || token.Expired(time.Now()) {
-		return rest.Actor{}, cluster.Conflict("task", "the task was stopped").
-			Because("the session or token that started it has ended").WithHint("a deployment that has begun continues; start the rest again")
-	}
-	app, exists := s.data.appOf(st, s.index)
-	if !exists {
-		return rest.Actor{}, cluster.Conflict("destroying", "app %s was destroyed meanwhile", app)
-	}
-	actor := s.config.Actor(st, token)
-	_, route, err := in.Describe()
-	return actor, cmp.Or(err, route.Allow(actor, app))
-}
-
-// rollBackIfCancelled cancels the step's builds, deployments and copies if a user has cancelled the task.
-func (s *step) rollBackIfCancelled(ctx context.Context) bool {
-	st := s.Store.State()
-	t, err := st.Task(s.task.ID)
-	if err != nil || t.CancelledBy == "" {
-		return false
-	}
-	ctx = rest.WithActor(ctx, rest.Actor{Name: t.CancelledBy})
-	warn := func(err error) {
-		if err != nil && cluster.KindOf(err) != cluster.KindConflict { // it has just ended
-			s.report.Warn("not everything was cancelled: " + control.ErrorLine(err))
+// awaitLocks waits for the earlier tasks on the same data.
+func (m *Manager) awaitLocks(ctx context.Context, r *control.Report, id cluster.TaskID) error {
+	var told cluster.TaskID
+	return m.Until(ctx, func(st *cluster.State) (bool, error) {
+		t, err := st.Task(id)
+		if err != nil {
+			return false, err
 		}
-	}
-	if s.in.DataRollback != nil {
-		warn(s.config.DataRollbacks.Cancel(ctx, s.app, s.id))
-		return true
-	}
-	for _, res := range s.deployments(st) {
-		if res.Deployment != "" {
-			warn(s.services.Deploys.CancelDeployment(ctx, res.App, res.Deployment))
-		} else if res.Build != "" {
-			warn(s.services.Builds.CancelBuild(ctx, res.App, res.Build))
+		switch ahead := st.TasksAhead(t); {
+		case ahead == nil:
+			return true, nil
+		case t.CancelledBy != "":
+			return false, control.ErrTaskCancelled
+		case ahead[0].ID != told:
+			told = ahead[0].ID
+			r.Step("Waiting for %s", ahead[0].Label())
+			r.Line("to cancel it: paas tasks cancel " + string(told))
 		}
-	}
-	if v, _ := s.copyIn(st); v != nil {
-		_, err := s.Store.Propose(ctx, command.EndCopy{By: s.By(ctx), ID: v.Copy.ID, Why: "it was cancelled"})
-		warn(err)
-	}
-	return true
+		return false, nil
+	})
 }

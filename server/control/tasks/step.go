@@ -1,116 +1,201 @@
 package tasks
 
 import (
+	"cmp"
 	"context"
-	"fmt"
+	"sync"
+	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
-	"paas/project"
-	"paas/project/compose"
-	"paas/project/sample"
+	"paas/cluster/format"
+	"paas/internal/wait"
 	"paas/server/control"
+	"paas/store/command"
 )
 
-// step is one attempt at a step of a task.
+const (
+	// reconnectTime is how long an inherited step is repeated while a node or a backup is unreachable.
+	reconnectTime = time.Minute
+	// finishTime limits a step that was cancelled too late, so that no task holds its locks forever.
+	finishTime = time.Hour
+)
+
+// step runs the current step of a task.
 type step struct {
 	*Manager
-	task  *cluster.Task // as this leader found it
-	data  *data
-	index int
-	// stale is set if the task was older than maxAge when this leader found it.
-	stale bool
-	// id is the request ID of the step's changes in the audit log.
-	id     string
-	in     api.TaskStep
-	app    cluster.AppName
+	task   *cluster.Task // as this leader found it
+	data   *data
+	index  int
 	report *control.Report
+	// inherited is set if an earlier leader has accepted the task, and stale as in control.Attempt.
+	inherited, stale bool
+	// handled is the strongest request that the operation has seen, and response its latest response.
+	handled  request
+	response control.Cancellation
 }
 
-func (m *Manager) stepOf(st *cluster.State, t *cluster.Task, d *data, i int) *step {
-	app, _ := d.appOf(st, i)
-	return &step{Manager: m, task: t, data: d, index: i, id: fmt.Sprintf("%s-%d", t.ID, i+1), in: d.Inputs[i], app: app,
-		report: control.NewReport(m.outputOf(t.ID).add)}
-}
+// request is what users have asked of a task. It never decreases.
+type request int
 
-// run performs the operation from its beginning.
-func (s *step) run(ctx context.Context) (err error) {
-	switch in, all, send := s.in, s.services, s.report.Send; {
-	case in.Git != nil:
-		_, err = all.Sources.DeployGit(ctx, s.app, *in.Git, send)
-	case in.Image != nil:
-		_, err = all.Deploys.DeployImage(ctx, s.app, *in.Image, send)
-	case in.Promote != nil:
-		_, err = all.Releases.Promote(ctx, s.app, *in.Promote, send)
-	case in.Rebuild:
-		_, err = all.Builds.Rebuild(ctx, s.app, api.Rebuild{}, send)
-	case in.Database != nil:
-		_, err = all.Databases.CreateService(ctx, *in.Database, send)
-	case in.Rotate:
-		_, err = all.Databases.RotatePassword(ctx, s.app, send)
-	case in.Standby != nil:
-		_, err = all.Databases.ChangeStandby(ctx, s.app, *in.Standby, send)
-	case in.Upgrade != nil:
-		_, err = all.Databases.UpgradeService(ctx, s.app, *in.Upgrade, send)
-	case in.Backup != nil:
-		_, err = all.Backups.BackUp(ctx, s.app, in.Volume, *in.Backup, send)
-	case in.Copy != nil:
-		_, err = all.Backups.CopyVolume(ctx, s.app, in.Volume, *in.Copy, send)
-	case in.Link != nil:
-		s.report.Step("Linking %s to %s", s.app, in.Link.To)
-		if _, err = all.Links.Link(ctx, s.app, *in.Link); err == nil {
-			_, err = s.watchDeployments(ctx)
-		}
-	case in.Rollback != nil:
-		if _, err = all.Releases.Rollback(ctx, s.app, *in.Rollback); err == nil {
-			_, err = s.watchDeployments(ctx)
-		}
-	case in.Sample:
-		source := api.DeploySource{Description: "Deploy the sample", AppFolder: true}
-		if source.Archive, err = sample.Archive(); err == nil {
-			_, err = all.Deploys.DeploySource(ctx, s.app, source, send)
-		}
-	case in.Redeploy:
-		return s.redeploy(ctx)
-	case in.Source:
-		return s.followSource(ctx)
-	case in.Clone != nil:
-		return s.config.Environments.Clone(ctx, s.report, *in.Clone)
-	case in.PromoteProject != nil:
-		return s.config.Environments.Promote(ctx, s.report, *in.PromoteProject)
-	case in.Project != nil:
-		return s.apply(ctx, in.Project.Project)
+const (
+	toContinue request = iota
+	toInterrupt
+	toCancel
+)
+
+func (s *step) requestIn(st *cluster.State) request {
+	switch t, err := st.Task(s.task.ID); {
+	case err == nil && t.CancelledBy == "":
+		return toContinue
+	case err == nil && t.OwnDetails().Interrupted:
+		return toInterrupt
 	}
-	return err
+	return toCancel
 }
 
-func (s *step) redeploy(ctx context.Context) error {
-	res, err := s.services.Builds.Rebuild(ctx, s.app, api.Rebuild{}, s.report.Send)
-	if nothingNew := cluster.HasCode(err, api.CodeSourceNotKept) || err == nil && res.Release == 0; !nothingNew {
+func (s *step) operation() control.Operation { return s.operations[s.data.Inputs[s.index].Name()] }
+
+func (s *step) newAttempt() *control.Attempt {
+	app, _ := s.data.appOf(s.Store.State(), s.index)
+	a := s.attempt(s.task.ID, s.data.Inputs[s.index], app, s.report)
+	a.Stale = s.stale
+	return a
+}
+
+// run drives the step to its end, unless term ends first.
+func (s *step) run(term context.Context) (*api.DeployResult, error) {
+	s.handled, s.response = toContinue, control.Stopped
+	res, err := s.supervise(term)
+	for err != nil && s.requestIn(s.Store.State()) != toContinue && s.response != control.MustFinish {
+		// This changes nothing, but commits after a proposal that the operation has abandoned.
+		if !s.propose(term, command.CancelTask{By: control.Platform(), ID: s.task.ID, Interrupt: s.requestIn(s.Store.State()) == toInterrupt}) {
+			return nil, err
+		}
+		s.cancel(term)
+		if s.response == control.Stopped {
+			err = control.ErrTaskCancelled
+			break
+		}
+		if s.response == control.AlreadyDone {
+			return res, nil
+		}
+		res, err = s.supervise(term)
+	}
+	if cleanUp := s.operation().CleanUp; err != nil && cleanUp != nil {
+		s.undo(term, func(ctx context.Context, a *control.Attempt) error { return cleanUp(ctx, a, err) })
+	}
+	return res, err
+}
+
+// cancel passes the users' request to the operation.
+func (s *step) cancel(term context.Context) {
+	before := s.response
+	s.handled = s.requestIn(s.Store.State())
+	s.undo(term, func(ctx context.Context, a *control.Attempt) (err error) {
+		s.response, err = s.operation().Cancel(ctx, a)
 		return err
+	})
+	if s.response != control.Stopped && s.response != before && s.handled == toCancel {
+		s.report.Warn("the cancellation came too late to undo this step")
 	}
-	s.report.Step("Restarting %s", s.app)
-	if err := s.services.Processes.Restart(ctx, s.app, api.Restart{}); err != nil {
-		return err
-	}
-	return s.services.Processes.Settle(ctx, s.app, nil, s.report.Send)
 }
 
-func (s *step) apply(ctx context.Context, in api.Project) error {
-	accepted := in.IfPlan
-	in.IfPlan = ""
-	plan, err := s.services.Projects.PlanProject(ctx, in)
-	if err == nil {
-		err = project.Refusal(plan)
+// undo repeats work while the cluster is unavailable. It checks no rights, because it only ends the step's own work.
+func (s *step) undo(term context.Context, work func(context.Context, *control.Attempt) error) {
+	ctx, cancel := context.WithTimeout(term, reconnectTime)
+	defer cancel()
+	try := func(a *control.Attempt) (err error) {
+		defer control.CatchPanic(&err)
+		return work(rest.WithActor(ctx, rest.Actor{Name: cmp.Or(a.Task().CancelledBy, s.task.CreatedBy)}), a)
 	}
+	var err error
+	for range wait.Attempts(ctx) {
+		if s.TermEnded(term) {
+			return
+		}
+		if err = try(s.newAttempt()); cluster.KindOf(err) != cluster.KindUnavailable {
+			break
+		}
+	}
+	if err != nil && !s.TermEnded(term) {
+		s.report.Warn("not everything was undone: " + control.FailureText(err))
+	}
+}
+
+// supervise runs the operation, and stops it if the task is cancelled or loses its rights.
+func (s *step) supervise(term context.Context) (*api.DeployResult, error) {
+	actor, err := s.check(term, s.Store.State())
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if accepted != "" && plan.ID != accepted {
-		return cluster.Conflict("plan_stale", "nothing was applied").Because("the cluster has changed since the plan was made").
-			WithHint("go back, and review the new plan")
+	ctx, stop := context.WithCancelCause(rest.WithRequest(control.Repeated(term), s.newAttempt().Task().StepID(), s.data.Address))
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer stop(nil)
+	watcher.Go(func() { stop(s.watch(ctx, term)) })
+	res, err := s.repeat(rest.WithActor(ctx, actor))
+	if err != nil {
+		err = cmp.Or(context.Cause(ctx), err)
 	}
-	s.report.Step("Preparing %s", in.Name)
-	_, err = project.Apply(ctx, s.config.Projects, &compose.Result{Project: in}, plan, s.report.Prefixed)
-	return err
+	return res, err
+}
+
+// watch returns the reason to stop the operation, or the cause of ctx.
+func (s *step) watch(ctx, term context.Context) error {
+	for deadline := (time.Time{}); ; {
+		st := s.Store.State()
+		if _, err := s.check(term, st); err != nil {
+			return err
+		}
+		if s.response == control.MustFinish && deadline.IsZero() {
+			deadline = time.Now().Add(finishTime)
+		} else if !deadline.IsZero() && time.Now().After(deadline) {
+			return cluster.Conflict("task", "the task no longer waits for its work").
+				Because("it could not be undone, and has not finished within %s", format.Span(finishTime)).WithDetails("", "paas events")
+		}
+		if err := s.AwaitChange(ctx, st, time.Minute); err != nil {
+			return err
+		}
+	}
+}
+
+// check returns the actor of the step, or the reason why it must not continue. It passes a cancellation on while the
+// operation still runs, so that this cleans up as after any failed deployment.
+func (s *step) check(term context.Context, st *cluster.State) (rest.Actor, error) {
+	if s.requestIn(st) > s.handled {
+		s.cancel(term)
+	}
+	t, err := st.Task(s.task.ID)
+	if err != nil || s.handled != toContinue && s.response != control.MustFinish {
+		return rest.Actor{}, control.ErrTaskCancelled
+	}
+	app, exists := s.data.appOf(st, s.index)
+	if !exists {
+		return rest.Actor{}, cluster.Conflict("destroying", "app %s was destroyed meanwhile", app)
+	}
+	if t.Token == "" {
+		return rest.ActorFrom(control.AsPlatform(term)), nil
+	}
+	token := st.TokenOf(t, time.Now())
+	if token == nil {
+		return rest.Actor{}, cluster.Conflict("task", "the task was stopped").Because("the session or token that started it was revoked").
+			WithHint("a deployment that has begun continues; start the rest again")
+	}
+	actor := s.config.Actor(st, token)
+	_, route, err := s.data.Inputs[s.index].Describe()
+	return actor, cmp.Or(err, route.Allow(actor, app))
+}
+
+// repeat calls the operation, and again while it is unavailable because of a leader change.
+func (s *step) repeat(ctx context.Context) (res *api.DeployResult, err error) {
+	defer control.CatchPanic(&err)
+	for began := time.Now(); ; {
+		res, err = s.operation().Run(ctx, s.newAttempt())
+		if !s.inherited || cluster.KindOf(err) != cluster.KindUnavailable || time.Since(began) > reconnectTime ||
+			wait.Sleep(ctx, 2*time.Second) != nil {
+			return res, err
+		}
+	}
 }

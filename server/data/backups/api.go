@@ -70,7 +70,7 @@ func (k *archiveKeeper) describe(info *api.ArchiveInfo) {
 func (m *Manager) BackUp(
 	ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in api.BackUp, send func(api.Progress),
 ) (*api.DeployResult, error) {
-	return m.RunTask(ctx, app, send, "the backup failed", func(r *control.Report) (string, error) {
+	return m.RunReported(ctx, app, send, "the backup failed", func(r *control.Report) (string, error) {
 		k, err := m.keeperFor(ctx, app, volume, in.Action)
 		if err != nil {
 			return "", err

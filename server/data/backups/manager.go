@@ -80,8 +80,9 @@ func (m *Manager) Part() control.Part {
 			{Name: "resets of volumes", Run: m.watchResets},
 			offsite.Loop(m.Plane),
 		},
-		Routes:  []control.PeerRoute{control.ServerRoute(archive.Route, m.local.ServeHTTP)},
-		Metrics: func(st *cluster.State) []metric.SampleSet { return append(m.readings(), resetSamples(st)...) },
+		Operations: []control.Operation{m.operation()},
+		Routes:     []control.PeerRoute{control.ServerRoute(archive.Route, m.local.ServeHTTP)},
+		Metrics:    func(st *cluster.State) []metric.SampleSet { return append(m.readings(), resetSamples(st)...) },
 	}
 }
 

@@ -206,14 +206,7 @@ func (s *Manager) undo(ctx context.Context, name cluster.AppName) error {
 	if err != nil || app.Service == nil || app.Current != 0 || st.ActiveDeployment(name) != nil {
 		return err
 	}
-	if _, err := s.Store.Propose(ctx, command.DestroyApp{By: s.CleanupBy(ctx), Name: name}); err != nil {
-		return err
-	}
-	err = s.Until(ctx, func(st *cluster.State) (bool, error) {
-		_, gone := st.App(name)
-		return gone != nil, nil
-	})
-	if err != nil {
+	if err := s.remove(ctx, name); err != nil {
 		return err
 	}
 	volume, err := s.Store.State().Volume(name, app.Service.Volume())
@@ -221,4 +214,12 @@ func (s *Manager) undo(ctx context.Context, name cluster.AppName) error {
 		_, err = s.Store.Propose(ctx, command.DestroyVolume{By: s.CleanupBy(ctx), App: name, Name: volume.Name})
 	}
 	return err
+}
+
+// remove destroys a database that the caller has created, and waits until it is gone. Its volumes stay.
+func (s *Manager) remove(ctx context.Context, name cluster.AppName) error {
+	if _, err := s.Store.Propose(ctx, command.DestroyApp{By: s.CleanupBy(ctx), Name: name}); err != nil {
+		return err
+	}
+	return s.Until(ctx, func(st *cluster.State) (bool, error) { return st.LookupApp(name) == nil, nil })
 }

@@ -53,7 +53,8 @@ func (s *Manager) Part() control.Part {
 			{Name: "standbys", Run: s.watchPairs},
 			{Name: "interrupted restores", Run: s.undoInterrupted},
 		},
-		API:     func(all *api.Services) { all.Databases, all.Links = s, linkService{s.Deployer, s.nodes} },
-		Metrics: func(*cluster.State) []metric.SampleSet { return s.readings() },
+		Operations: s.operations(),
+		API:        func(all *api.Services) { all.Databases, all.Links = s, linkService{s.Deployer, s.nodes} },
+		Metrics:    func(*cluster.State) []metric.SampleSet { return s.readings() },
 	}
 }

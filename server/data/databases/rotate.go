@@ -16,7 +16,7 @@ import (
 )
 
 func (s *Manager) RotatePassword(ctx context.Context, name cluster.AppName, send func(api.Progress)) (*api.DeployResult, error) {
-	return s.RunTask(ctx, name, send, "the old password is still valid", func(r *control.Report) (string, error) {
+	return s.RunReported(ctx, name, send, "the old password is still valid", func(r *control.Report) (string, error) {
 		leave, err := s.Turn(ctx, r, name, "a password rotation by "+s.By(ctx).Actor)
 		if err != nil {
 			return "", err

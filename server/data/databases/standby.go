@@ -21,7 +21,7 @@ import (
 func (s *Manager) ChangeStandby(
 	ctx context.Context, name cluster.AppName, in api.ChangeStandby, send func(api.Progress),
 ) (*api.DeployResult, error) {
-	return s.RunTask(ctx, name, send, "the standby was not changed", func(r *control.Report) (string, error) {
+	return s.RunReported(ctx, name, send, "the standby was not changed", func(r *control.Report) (string, error) {
 		app, _, err := nodeio.ServiceIn(s.Store.State(), name)
 		switch {
 		case err != nil:

@@ -29,7 +29,7 @@ func (s *Manager) UpgradeService(
 		return nil, cluster.Invalid("service", "nothing was changed").Because("a major upgrade cannot add extensions").
 			WithFix("add them separately", "paas databases upgrade %s --extensions NAME", name)
 	}
-	return s.RunTask(ctx, name, send, "the upgrade failed; apps still use the same database",
+	return s.RunReported(ctx, name, send, "the upgrade failed; apps still use the same database",
 		func(r *control.Report) (string, error) {
 			app, recipe, err := nodeio.ServiceIn(s.Store.State(), name)
 			switch {

@@ -6,11 +6,10 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
-	"paas/store/command"
 )
 
-// Begin records the rollback whose preview the caller has confirmed. id must be unique.
-func (m *Manager) Begin(ctx context.Context, name cluster.AppName, id string, in api.DataRollback) error {
+// begin records the rollback whose preview the caller has confirmed. id must be unique.
+func (m *Manager) begin(ctx context.Context, name cluster.AppName, id string, in api.DataRollback) error {
 	p, err := m.plan(ctx, name, in)
 	if err != nil {
 		return err
@@ -32,27 +31,8 @@ func (m *Manager) Begin(ctx context.Context, name cluster.AppName, id string, in
 	return err
 }
 
-// Cancel ends a rollback that has not swapped its data yet. The caller has authorized that.
-func (m *Manager) Cancel(ctx context.Context, name cluster.AppName, id string) error {
-	by := control.Platform()
-	by.Actor = m.By(ctx).Actor
-	for {
-		app := m.Store.State().LookupApp(name)
-		if app == nil || !app.DataRollback.Active() || app.DataRollback.ID != id {
-			return nil
-		}
-		if app.DataRollback.Deployment != "" {
-			return cluster.Invalid("data_rollback", "the data of %s is already swapped, so the rollback continues", name)
-		}
-		c := command.AdvanceDataRollback{By: by, App: name, ID: id, From: app.DataRollback.Phase, Failure: "it was cancelled"}
-		if _, err := m.Store.Propose(ctx, c); err != nil {
-			return err
-		}
-	}
-}
-
-// Follow reports the phases of a rollback, and returns its result. The rollback continues if ctx ends.
-func (m *Manager) Follow(ctx context.Context, report *control.Report, name cluster.AppName, id string) error {
+// follow reports the phases of a rollback, and returns its result. The rollback continues if ctx ends.
+func (m *Manager) follow(ctx context.Context, report *control.Report, name cluster.AppName, id string) error {
 	var told cluster.DataRollbackPhase
 	return m.Until(ctx, func(st *cluster.State) (bool, error) {
 		app := st.LookupApp(st.CurrentName(name))

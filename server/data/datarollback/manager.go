@@ -62,9 +62,10 @@ func New(p *control.Plane, c Config) *Manager { return &Manager{Plane: p, config
 // Part returns the leader's loop and the metric, and extends the previews of an earlier part.
 func (m *Manager) Part() control.Part {
 	return control.Part{
-		Leading: []control.Loop{{Name: "rollbacks with data", Run: m.runAll}},
-		Metrics: brokenApps,
-		API:     func(all *api.Services) { m.previews, all.Previews = all.Previews, m },
+		Leading:    []control.Loop{{Name: "rollbacks with data", Run: m.runAll}},
+		Metrics:    brokenApps,
+		Operations: []control.Operation{m.operation()},
+		API:        func(all *api.Services) { m.previews, all.Previews = all.Previews, m },
 	}
 }
 

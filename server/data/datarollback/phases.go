@@ -150,15 +150,16 @@ func restored(st *cluster.State, r *cluster.DataRollback) (bool, error) {
 	return done, nil
 }
 
-// restoreFailure finds the reason in the events, because a copy that has ended leaves no record.
+// restoreFailure returns why the volume that r restores for db is gone.
 func restoreFailure(st *cluster.State, r *cluster.DataRollback, db *cluster.App) string {
-	why := "the volume with the earlier data was destroyed"
-	for e := range st.EventsSince(0) {
-		if e.Action == "copy.failed" && e.App == db.Name && !e.At.Before(r.CreatedAt) {
-			why = e.Text
+	if t := st.TaskAt(r.ID); t != nil {
+		for _, c := range st.ResultsOf(t).Copies {
+			if c.App == db.Identity() && c.Failure != "" {
+				return c.Failure
+			}
 		}
 	}
-	return why
+	return "the volume with the earlier data was destroyed"
 }
 
 func usersStopped(st *cluster.State, p cluster.DataPoint) bool {

@@ -27,7 +27,7 @@ func (m *Manager) copyVolume(
 	if st.Settings().FeatureLevel >= cluster.LevelRecovery || in.Action == api.CopyMove {
 		return m.FollowCopy(ctx, r, begin, func() {})
 	}
-	return m.RunTask(ctx, app, send, "nothing was copied", func(r *control.Report) (string, error) {
+	return m.RunReported(ctx, app, send, "nothing was copied", func(r *control.Report) (string, error) {
 		return m.CopyInRequest(ctx, r, begin, backup)
 	})
 }

@@ -49,7 +49,7 @@ func (f *copyFollower) end(result CopyResult) {
 	}
 }
 
-// FollowCopy records a copy, calls recorded, and reports the copy's progress until it ends. If the client goes away,
+// FollowCopy records a copy, calls recorded, and reports the copy's progress until it ends. If ctx ends,
 // the copy is rolled back. If this server stops or loses the lead, the copy is left to the next leader.
 func (m *Manager) FollowCopy(ctx context.Context, r *control.Report, begin command.BeginCopy, recorded func()) (*api.DeployResult, error) {
 	term, _ := m.CurrentTerm()
@@ -84,6 +84,8 @@ func (m *Manager) FollowCopy(ctx context.Context, r *control.Report, begin comma
 		return nil, cluster.Errorf(cluster.KindUnavailable, "outcome_unknown", "%s continues in the background", v.Operation()).
 			Because("the leader is changing, and the new leader will finish it").
 			WithHint(fmt.Sprintf("watch it: paas events -f -a %s\nsee its state, and how to cancel it: paas volumes -a %[1]s", v.App))
+	case context.Cause(ctx) == control.ErrTaskCancelled: // the operation decides whether it is too late for a rollback
+		return nil, control.ErrTaskCancelled
 	case ctx.Err() != nil:
 		return nil, errors.Join(context.Cause(ctx), interruptCopy(ctx, m.Plane, id))
 	default:
@@ -93,7 +95,7 @@ func (m *Manager) FollowCopy(ctx context.Context, r *control.Report, begin comma
 	return result.Result, result.Err
 }
 
-// interruptCopy rolls back the copy of a client that went away. A service that has its release starts anyway.
+// interruptCopy rolls back the copy of a caller that no longer waits. A service that has its release starts anyway.
 func interruptCopy(ctx context.Context, c *control.Plane, id cluster.CopyID) error {
 	st := c.Store.State()
 	if v := st.CopyTarget(id); v != nil && !v.Incomplete {

@@ -60,6 +60,7 @@ func (m *Manager) Part() control.Part {
 			{Name: "restore of volumes", Run: m.refill},
 			{Name: "volumes", Run: m.keepVolumes},
 		},
+		Operations: []control.Operation{m.operation()},
 		API: func(all *api.Services) {
 			all.Backups, all.VolumeFiles = backupService{m.backups, m}, volumeFiles{m}
 			all.Volumes = adoption.New(m.Plane, adoption.Config{Volumes: &volumeService{m.Plane, m.reports},

@@ -42,13 +42,21 @@ func (m *Manager) restoreInPlace(
 	if err != nil {
 		return res, err
 	}
-	if err := m.awaitRestart(ctx, r, app, name); err != nil {
-		return res, cluster.Errorf(cluster.KindRolloutFailed, "data_backup", "the data was restored, but %s is not healthy", app).
-			Because("%s", control.FailureText(err)).
-			WithHint(fmt.Sprintf("the old data is kept in volume %s; see: paas status -a %s", begin.Name, app))
+	if err := m.awaitRestored(ctx, r, app, name, begin.Name); err != nil {
+		return res, err
 	}
 	r.Done(text, res)
 	return res, nil
+}
+
+// awaitRestored is awaitRestart with an error that names the volume with the old data.
+func (m *Manager) awaitRestored(ctx context.Context, r *control.Report, app cluster.AppName, name, kept cluster.VolumeName) error {
+	if err := m.awaitRestart(ctx, r, app, name); err != nil {
+		return cluster.Errorf(cluster.KindRolloutFailed, "data_backup", "the data was restored, but %s is not healthy", app).
+			Because("%s", control.FailureText(err)).
+			WithHint(fmt.Sprintf("the old data is kept in volume %s; see: paas status -a %s", kept, app))
+	}
+	return nil
 }
 
 // planInPlace checks a restore in place, and returns the command that begins it.

@@ -31,6 +31,7 @@ type OpenFunc func(ctx context.Context, app *cluster.App, image string) (Reposit
 // Config configures a Manager.
 type Config struct {
 	Pipeline pipeline.Pipeline
+	Perform  control.PerformFunc
 	// BackUp is that of api.BackupService.
 	BackUp func(context.Context, cluster.AppName, cluster.VolumeName, api.BackUp, func(api.Progress)) (*api.DeployResult, error)
 	// Mark returns the restore point of an app whose volumes were backed up since a time, or nil.
@@ -58,7 +59,7 @@ func New(p *control.Plane, c Config) *Manager {
 // Part returns the leader's loop, the metric and the API service.
 func (m *Manager) Part() control.Part {
 	return control.Part{Leading: []control.Loop{{Name: "image updates", Run: m.run}}, Metrics: new(sampler).samples,
-		API: func(all *api.Services) { all.Updates = m }}
+		Operations: []control.Operation{m.operation()}, API: func(all *api.Services) { all.Updates = m }}
 }
 
 // sampler computes the metric of the alert image-outdated. It is not safe for concurrent use.

@@ -58,7 +58,7 @@ func (p Pipeline) Part(c Config) control.Part {
 		p.ResumeBuilds(ctx, s.resume)
 		return nil
 	}}
-	return control.Part{Leading: []control.Loop{resume}, API: func(all *api.Services) {
+	return control.Part{Leading: []control.Loop{resume}, Operations: s.operations(), API: func(all *api.Services) {
 		all.Deploys, all.ImageArchives, all.Builds, all.Releases, all.Previews = s, s, s, s, s
 	}}
 }

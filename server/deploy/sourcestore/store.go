@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"paas/cluster"
@@ -39,10 +40,11 @@ type Config struct {
 type Store struct {
 	*control.Plane
 	config Config
+	held   sync.Map // has the names of the uploads whose task may not have started yet
 }
 
 // New returns a Store. It starts nothing.
-func New(p *control.Plane, c Config) *Store { return &Store{p, c} }
+func New(p *control.Plane, c Config) *Store { return &Store{Plane: p, config: c} }
 
 // Part returns the routes for other servers, and the loop that deletes sources.
 func (s *Store) Part() control.Part {
@@ -57,6 +59,11 @@ func (s *Store) path(name string) string { return filepath.Join(s.config.Dir, na
 // Add copies a file to a majority of the servers, and returns its name there.
 func (s *Store) Add(ctx context.Context, path string) (name string, err error) {
 	name = identity.NewID()
+	return name, s.spread(ctx, name, path, func() error { return withFile(path, func(r io.Reader) error { return s.save(name, r) }) })
+}
+
+// spread copies a file to enough other servers for a majority, while saveLocally runs.
+func (s *Store) spread(ctx context.Context, name, path string, saveLocally func() error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	voters := s.Voters()
@@ -64,18 +71,18 @@ func (s *Store) Add(ctx context.Context, path string) (name string, err error) {
 	for _, id := range voters.Others {
 		go func() { ends <- withFile(path, func(r io.Reader) error { return s.send(ctx, id, name, r) }) }()
 	}
-	if err := withFile(path, func(r io.Reader) error { return s.save(name, r) }); err != nil {
-		return "", err
+	if err := saveLocally(); err != nil {
+		return err
 	}
 	var errs []error
 	for copies := 0; copies < voters.Needed(); {
 		if err := <-ends; err == nil {
 			copies++
 		} else if errs = append(errs, err); len(voters.Others)-len(errs) < voters.Needed() {
-			return "", errors.Join(errs...)
+			return errors.Join(errs...)
 		}
 	}
-	return name, nil
+	return nil
 }
 
 // Read calls use with the content of a source, which it first copies from another server if necessary.
@@ -116,7 +123,7 @@ func (s *Store) save(name string, r io.Reader) error {
 		return fmt.Errorf("store the source: %w", err)
 	}
 	defer file.Discard()
-	if _, err := io.Copy(file, r); err != nil {
+	if _, err := io.Copy(file, checkedReader{r, s.config.CheckRoom}); err != nil {
 		return fmt.Errorf("store the source: %w", err)
 	}
 	return file.Commit(s.path(name))
@@ -160,7 +167,7 @@ func (s *Store) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// clean deletes a source as soon as its build no longer names it, and sweeps for those that it has never seen named.
+// clean deletes a source as soon as its build or task no longer names it, and sweeps for those that it has never seen named.
 func (s *Store) clean(ctx context.Context) error {
 	if !wait.For(ctx, s.CaughtUp()) {
 		return nil
@@ -178,6 +185,14 @@ func (s *Store) clean(ctx context.Context) error {
 				named[now.Request.Source]++
 			}
 		}
+		for old, now := range st.Since(seen).Tasks() {
+			for _, name := range uploadsOf(old) {
+				named[name]--
+			}
+			for _, name := range uploadsOf(now) {
+				named[name]++
+			}
+		}
 		for name, builds := range named {
 			if builds == 0 {
 				delete(named, name)
@@ -193,12 +208,13 @@ func (s *Store) clean(ctx context.Context) error {
 	}
 }
 
-// sweep returns the sources that no build names, and deletes those that were among them the last time too.
+// sweep returns the sources that no build or task names, and deletes those that were among them the last time too.
 func (s *Store) sweep(named map[string]int, before map[string]bool) map[string]bool {
 	strays := map[string]bool{}
 	files, err := os.ReadDir(s.config.Dir)
 	for _, f := range files {
-		if strays[f.Name()] = named[f.Name()] == 0; strays[f.Name()] && before[f.Name()] {
+		_, held := s.held.Load(f.Name())
+		if strays[f.Name()] = named[f.Name()] == 0 && !held; strays[f.Name()] && before[f.Name()] {
 			err = errors.Join(err, os.Remove(s.path(f.Name())))
 		}
 	}

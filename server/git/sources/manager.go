@@ -69,9 +69,10 @@ func New(p *control.Plane, c Config) *Manager {
 // Part returns the leader's loop, the metrics and the API service.
 func (m *Manager) Part() control.Part {
 	return control.Part{
-		Leading: []control.Loop{{Name: "sources", Run: m.run}},
-		Metrics: m.samples,
-		API:     func(s *api.Services) { s.Sources, s.ProjectSources, s.Inspections = m, m, m },
+		Leading:    []control.Loop{{Name: "sources", Run: m.run}},
+		Metrics:    m.samples,
+		Operations: m.operations(),
+		API:        func(s *api.Services) { s.Sources, s.ProjectSources, s.Inspections = m, m, m },
 	}
 }
 

@@ -34,5 +34,5 @@ func New(p *control.Plane, c Config) *Manager { return &Manager{Plane: p, config
 
 // Part returns the API service. It uses those of apps and releases.
 func (m *Manager) Part() control.Part {
-	return control.Part{API: func(all *api.Services) { all.Environments, m.services = m, all }}
+	return control.Part{Operations: m.operations(), API: func(all *api.Services) { all.Environments, m.services = m, all }}
 }

@@ -1,0 +1,9 @@
+//go:build slow && nightly
+
+package tasks_test
+
+import "testing"
+
+func TestEachOperationEndsDoneOrUndone(t *testing.T) { checkOperations(t, 1, 1) }
+
+func TestEachOperationEndsDoneOrUndoneOnThreeServers(t *testing.T) { checkOperations(t, 3, 1) }

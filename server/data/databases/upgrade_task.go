@@ -1,0 +1,110 @@
+package databases
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/data/nodeio"
+	"paas/store/command"
+)
+
+func (s *Manager) upgradeInTask(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
+	if a.Results().Changed {
+		if done, err := s.resumeUpgrade(ctx, a); done || err != nil {
+			return nil, err
+		}
+	}
+	app, _, err := nodeio.ServiceIn(s.Store.State(), a.App)
+	if err == nil && app.Upgrade != nil && a.Step.Upgrade.Action == api.UpgradeSwitch {
+		err = a.Save(ctx, app.Upgrade.Serves)
+	}
+	if err := cmp.Or(err, a.MayRepeat()); err != nil {
+		return nil, err
+	}
+	return s.UpgradeService(ctx, a.App, *a.Step.Upgrade, a.Report.Send)
+}
+
+// resumeUpgrade reports whether an earlier attempt has done the step. Otherwise it returns when that attempt is undone.
+func (s *Manager) resumeUpgrade(ctx context.Context, a *control.Attempt) (done bool, err error) {
+	switch a.Step.Upgrade.Action {
+	case api.UpgradeExtend:
+		res, err := a.FollowRollouts(ctx)
+		return res != nil, err
+	case api.UpgradeFinish:
+		return true, s.awaitUpgradeEnd(ctx, a.Report, a.App)
+	case api.UpgradeBegin:
+		if isReplicating(a) {
+			return true, nil
+		}
+		return false, s.removeSuccessor(ctx, a)
+	}
+	var served bool
+	if !a.Load(&served) {
+		return false, control.Interrupted("this step is not safe to repeat")
+	}
+	app, err := awaitApp(ctx, s.Deployer.Plane, a.App, func(app *cluster.App) bool {
+		return app.Upgrade == nil || app.Upgrade.Phase != cluster.UpgradeSwitching
+	})
+	return err == nil && app.Upgrade != nil && app.Upgrade.Serves != served, err
+}
+
+// isReplicating reports whether a step that begins an upgrade has copied all data.
+func isReplicating(a *control.Attempt) bool {
+	app := a.Store.State().LookupApp(a.App)
+	return a.Results().Changed && app != nil && app.Upgrade != nil &&
+		(app.Upgrade.Phase == cluster.UpgradeFollowing || app.Upgrade.Phase == cluster.UpgradeSwitching)
+}
+
+func cancelUpgrade(ctx context.Context, a *control.Attempt) (control.Cancellation, error) {
+	switch action := a.Step.Upgrade.Action; {
+	case action != api.UpgradeBegin && action != api.UpgradeExtend:
+		return control.CancelUnchanged(ctx, a)
+	case action == api.UpgradeBegin && isReplicating(a):
+		return control.AlreadyDone, nil
+	case action == api.UpgradeExtend && len(a.Results().Deployments) > 0:
+		return control.MustFinish, nil
+	}
+	return control.Stopped, nil
+}
+
+// cleanUpUpgrade removes the new database after a cancellation. After a failure, the user needs its logs.
+func (s *Manager) cleanUpUpgrade(ctx context.Context, a *control.Attempt, failure error) error {
+	if failure != control.ErrTaskCancelled {
+		return nil
+	}
+	return s.removeSuccessor(ctx, a)
+}
+
+// removeSuccessor destroys the database that a step has created for an upgrade, with its partial copy of the data. It
+// refuses one that an app uses or that has taken over.
+func (s *Manager) removeSuccessor(ctx context.Context, a *control.Attempt) error {
+	next := created(a)
+	if next == nil {
+		return nil
+	}
+	err := s.Until(ctx, func(st *cluster.State) (bool, error) { // settleUpgrade ends the replication
+		old, now := st.LookupApp(a.App), st.AppWithID(next.Identity())
+		if old == nil || now == nil || now.Name != next.Name || old.Successor != "" || len(st.LinkedTo(now.Name)) > 0 {
+			return false, control.Interrupted(fmt.Sprintf("%s or %s has changed meanwhile", a.App, next.Name))
+		}
+		return old.Upgrade == nil, nil
+	})
+	if err != nil {
+		return err
+	}
+	volumes := slices.Collect(s.Store.State().VolumesOf(next.Name))
+	if err := s.remove(ctx, next.Name); err != nil {
+		return err
+	}
+	for _, v := range volumes {
+		if err == nil && v.Attached() && !v.CreatedAt.Before(next.CreatedAt) {
+			_, err = s.Store.Propose(ctx, command.DestroyVolume{By: s.CleanupBy(ctx), App: v.App, Name: v.Name})
+		}
+	}
+	return err
+}

@@ -1,0 +1,82 @@
+package volumes
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/control"
+)
+
+// operation moves, clones or restores a volume.
+func (m *Manager) operation() control.Operation {
+	return control.Operation{Name: "copy", Describe: describeCopy, Locks: copyLocks, NoWait: true, Run: m.copyInTask, Cancel: cancelCopy}
+}
+
+func describeCopy(s control.Step) string {
+	text := fmt.Sprintf("%s volume %s of %s", s.Copy.Action, s.Volume, s.App)
+	switch {
+	case s.Copy.Empty:
+		return fmt.Sprintf("reset database %s", s.App)
+	case s.Copy.InPlace:
+		return text + " in place"
+	case s.Copy.Action == api.CopyMove:
+		return text
+	}
+	return text + " to " + string(s.Copy.Name)
+}
+
+func copyLocks(st *cluster.State, s control.Step) (locks []cluster.TaskLock) {
+	in, app := s.Copy, st.IdentityOf(s.App)
+	if in.InPlace || in.Action != api.CopyRestore { // otherwise it reads only a backup
+		locks = append(locks, cluster.TaskLock{App: app, Volume: s.Volume, Shared: in.Action == api.CopyClone})
+	}
+	if in.From != "" {
+		locks = append(locks, cluster.TaskLock{App: app, Volume: in.From, Shared: true})
+	}
+	if in.Name != "" {
+		locks = append(locks, cluster.TaskLock{App: app, Volume: in.Name})
+	}
+	if v, err := st.Volume(s.App, s.Volume); err == nil && in.Action == api.CopyMove {
+		for _, other := range st.ColocatedWith(v) {
+			locks = append(locks, cluster.TaskLock{App: st.IdentityOf(other.App), Volume: other.Name})
+		}
+	}
+	return locks
+}
+
+func (m *Manager) copyInTask(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
+	in, volume := *a.Step.Copy, a.Step.Volume
+	copied, err := a.AwaitCopy(ctx)
+	if err == nil && copied == nil {
+		if err = a.MayRepeat(); err == nil {
+			return a.Services.Backups.CopyVolume(ctx, a.App, volume, in, a.Report.Send)
+		}
+	}
+	if err == nil && in.InPlace {
+		err = m.awaitRestored(ctx, a.Report, a.App, volume, copied.Volume)
+	}
+	if err != nil {
+		return nil, err
+	}
+	text := fmt.Sprintf("volume %s contains a copy of %s", copied.Volume, volume)
+	if in.InPlace {
+		text = fmt.Sprintf("volume %s is restored; its old data is kept, and --in-place --from %s brings it back", volume, copied.Volume)
+	} else if in.Action == api.CopyMove {
+		text = fmt.Sprintf("volume %s is moved; its old data is kept in volume %s", volume, copied.Volume)
+	}
+	res := &api.DeployResult{App: a.App}
+	a.Report.Done(text, res)
+	return res, nil
+}
+
+// cancelCopy frees the volume at once if its data is already replaced, because the user may want to undo that.
+func cancelCopy(ctx context.Context, a *control.Attempt) (control.Cancellation, error) {
+	_, err := control.CancelWork(ctx, a)
+	if slices.ContainsFunc(a.Results().Copies, func(c cluster.CopyResult) bool { return c.Ended && c.Failure == "" }) {
+		return control.AlreadyDone, err
+	}
+	return control.Stopped, err
+}

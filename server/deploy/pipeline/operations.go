@@ -1,0 +1,114 @@
+package pipeline
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/project/sample"
+	"paas/server/control"
+)
+
+func (s *service) operations() []control.Operation {
+	redeploy := control.Releasing("redeploy", control.Titled("redeploy %s"), s.redeploy)
+	redeploy.Cancel = func(ctx context.Context, a *control.Attempt) (control.Cancellation, error) {
+		if a.Results().Did(actionRestarted) {
+			return control.AlreadyDone, nil
+		}
+		return control.CancelRelease(ctx, a)
+	}
+	return []control.Operation{
+		redeploy,
+		control.Releasing("image", DescribeDeployment, func(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
+			return s.DeployImage(ctx, a.App, *a.Step.Image, a.Report.Send)
+		}),
+		control.Releasing("promote", DescribeDeployment, func(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
+			return s.Promote(ctx, a.App, *a.Step.Promote, a.Report.Send)
+		}),
+		control.Releasing("rebuild", control.Titled("rebuild %s"), func(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
+			return s.Rebuild(ctx, a.App, api.Rebuild{}, a.Report.Send)
+		}),
+		control.Releasing("rollback", control.Titled("roll back %s"), s.rollBackInTask),
+		control.Releasing("sample", DescribeDeployment, s.deploySample),
+		control.Releasing(uploadOperation, DescribeDeployment, s.rehearseUpload),
+	}
+}
+
+// DescribeDeployment returns the title of a step that deploys, promotes or rehearses.
+func DescribeDeployment(s control.Step) string {
+	switch info, _, _ := s.Describe(); {
+	case info.Kind == "rehearsal":
+		return fmt.Sprintf("rehearse a release of %s", s.App)
+	case s.Promote != nil:
+		return fmt.Sprintf("promote %s to %s", s.Promote.From, s.App)
+	}
+	return fmt.Sprintf("deploy %s", s.App)
+}
+
+func (s *service) rollBackInTask(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
+	if _, err := s.Rollback(ctx, a.App, *a.Step.Rollback); err != nil {
+		return nil, err
+	}
+	return a.FollowRollouts(ctx)
+}
+
+func (s *service) deploySample(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
+	archive, err := sample.Archive()
+	if err != nil {
+		return nil, err
+	}
+	return s.DeploySource(ctx, a.App, api.DeploySource{Archive: archive, Description: "Deploy the sample", AppFolder: true}, a.Report.Send)
+}
+
+const actionRestarted = "process.restarted"
+
+// redeploy rebuilds an app, or restarts it if that brings nothing new.
+func (s *service) redeploy(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
+	if !a.Results().Did(actionRestarted) {
+		res, err := s.Rebuild(ctx, a.App, api.Rebuild{}, a.Report.Send)
+		if nothingNew := cluster.HasCode(err, api.CodeSourceNotKept) || err == nil && res.Release == 0; !nothingNew {
+			return res, err
+		}
+		a.Report.Step("Restarting %s", a.App)
+		if err := a.Services.Processes.Restart(ctx, a.App, api.Restart{}); err != nil {
+			return nil, err
+		}
+	}
+	return nil, a.Services.Processes.Settle(ctx, a.App, nil, a.Report.Send)
+}
+
+const uploadOperation = "upload_rehearsal"
+
+// An UploadRehearsal rehearses a source tree or an image archive. Exactly one field is set.
+type UploadRehearsal struct {
+	Source *api.DeploySource  `json:"source,omitempty"`
+	Image  *api.DeployArchive `json:"image,omitempty"`
+}
+
+// Step returns the step of the rehearsal, which is authorized like that of an image, and its upload.
+func (u UploadRehearsal) Step(app cluster.AppName, mode api.RehearsalMode, content io.Reader) (control.Step, api.Uploads) {
+	input, _ := json.Marshal(u) // it has only strings, numbers and booleans
+	step := control.Step{TaskStep: api.TaskStep{App: app, Image: &api.DeployImage{Rehearse: mode}}, Internal: uploadOperation, Input: input}
+	return step, func(yield func(api.Upload, error) bool) { yield(api.Upload{Content: content}, nil) }
+}
+
+func (s *service) rehearseUpload(ctx context.Context, a *control.Attempt) (res *api.DeployResult, err error) {
+	var in UploadRehearsal
+	if err := json.Unmarshal(a.Step.Input, &in); err != nil {
+		return nil, err
+	}
+	err = a.ReadUpload(ctx, a.Step.Uploads[""], func(content io.Reader) (err error) {
+		if mode := a.Step.Image.Rehearse; in.Image != nil {
+			in.Image.Archive, in.Image.Rehearse = content, mode
+			res, err = s.DeployArchive(ctx, a.App, *in.Image, a.Report.Send)
+		} else {
+			in.Source.Archive, in.Source.Rehearse = content, mode
+			res, err = s.DeploySource(ctx, a.App, *in.Source, a.Report.Send)
+		}
+		return err
+	})
+	return res, err
+}

@@ -1,0 +1,56 @@
+package sourcestore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"slices"
+
+	"paas/cluster"
+	"paas/identity"
+	"paas/server/control"
+)
+
+// Receive stores the upload of a task that is about to start. It is kept until release is called and no task names it.
+func (s *Store) Receive(ctx context.Context, r *control.Report, content io.Reader) (name string, release func(), err error) {
+	name = identity.NewID()
+	s.held.Store(name, true)
+	release = func() {
+		s.held.Delete(name)
+		for t := range s.Store.State().Tasks() {
+			if slices.Contains(uploadsOf(t), name) {
+				return
+			}
+		}
+		_ = os.Remove(s.path(name)) // a sweep tries again
+	}
+	if err := r.Receive(content, func(in io.Reader) error { return s.save(name, in) }); err != nil {
+		release()
+		if _, known := errors.AsType[*cluster.Error](err); !known {
+			err = cluster.Conflict("task", "the upload was not stored").Because("%s", control.FailureText(err)).WithHint("try again")
+		}
+		return "", nil, err
+	}
+	if err := s.spread(ctx, name, s.path(name), func() error { return nil }); err != nil && ctx.Err() == nil {
+		r.Warn("this task may not survive a leader change: " + control.FailureText(err))
+	}
+	return name, release, nil
+}
+
+// uploadsOf accepts nil.
+func uploadsOf(t *cluster.Task) []string { return cmp.Or(t, &cluster.Task{}).OwnDetails().Uploads }
+
+// checkedReader fails as soon as check does, so that a large upload cannot fill the disk.
+type checkedReader struct {
+	from  io.Reader
+	check func() error
+}
+
+func (c checkedReader) Read(p []byte) (int, error) {
+	if err := c.check(); err != nil {
+		return 0, err
+	}
+	return c.from.Read(p)
+}

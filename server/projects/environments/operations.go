@@ -1,0 +1,100 @@
+package environments
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/store/command"
+)
+
+func (m *Manager) operations() []control.Operation {
+	return []control.Operation{{
+		Name: "clone",
+		Describe: func(s control.Step) string {
+			return fmt.Sprintf("clone project %s as %s", s.Clone.From, s.Clone.Environment)
+		},
+		Locks:   func(st *cluster.State, s control.Step) []cluster.TaskLock { return st.ProjectLocks(targetOf(st, s)) },
+		Run:     m.cloneInTask,
+		Cancel:  cancelClone,
+		CleanUp: m.removeCancelledClone,
+	}, {
+		Name: "promote_project",
+		Describe: func(s control.Step) string {
+			return fmt.Sprintf("promote project %s to %s", s.PromoteProject.From, s.PromoteProject.To)
+		},
+		Locks: func(st *cluster.State, s control.Step) []cluster.TaskLock {
+			return st.ProjectLocks(s.PromoteProject.To)
+		},
+		Run: func(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
+			if err := followEarlierAttempts(ctx, a); err != nil {
+				return nil, err
+			}
+			return nil, m.Promote(ctx, a.Report, *a.Step.PromoteProject)
+		},
+		Cancel: control.CancelWork,
+	}}
+}
+
+// targetOf returns the project that a clone creates.
+func targetOf(st *cluster.State, s control.Step) cluster.ProjectName {
+	source, _ := st.Project(s.Clone.From)
+	return cloneName(source, *s.Clone)
+}
+
+// followEarlierAttempts returns nil when the rest of a step may run.
+func followEarlierAttempts(ctx context.Context, a *control.Attempt) error {
+	_, err := a.FollowRollouts(ctx)
+	return cmp.Or(err, a.MayRepeat())
+}
+
+func isCloned(a *control.Attempt) bool { return a.Results().Did("project.cloned") }
+
+func (m *Manager) cloneInTask(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
+	if isCloned(a) {
+		return nil, nil
+	}
+	if err := followEarlierAttempts(ctx, a); err != nil {
+		return nil, err
+	}
+	in := *a.Step.Clone
+	if a.Results().Changed { // the rest of the accepted plan has another ID
+		in.IfPlan = ""
+	}
+	return nil, m.Clone(ctx, a.Report, in)
+}
+
+func cancelClone(ctx context.Context, a *control.Attempt) (control.Cancellation, error) {
+	if isCloned(a) {
+		return control.AlreadyDone, nil
+	}
+	return control.CancelWork(ctx, a)
+}
+
+// removeCancelledClone destroys the environment if all of it is the step's work. One that has failed stays for a retry.
+// The volumes are destroyed too, unless a service has gone live and may have accepted writes.
+func (m *Manager) removeCancelledClone(ctx context.Context, a *control.Attempt, failure error) error {
+	st, results := m.Store.State(), a.Results()
+	p, _ := st.Project(targetOf(st, a.Step))
+	members := st.MembersInOrder(p.Name)
+	foreign := func(app *cluster.App) bool { return !slices.Contains(results.Apps, app.Identity()) }
+	if failure != control.ErrTaskCancelled || p.Cloning == "" || !results.Did("project.created") || slices.ContainsFunc(members, foreign) {
+		return nil
+	}
+	names, served := slices.Clone(p.Former), false
+	for _, app := range members {
+		names, served = append(names, app.Name), served || app.Service == nil && app.Current != 0
+	}
+	keeps := slices.ContainsFunc(slices.Collect(st.Volumes()), func(v *cluster.Volume) bool {
+		return slices.Contains(names, v.App) && !v.Destroyed && (served || v.CreatedAt.Before(a.Task().CreatedAt))
+	})
+	_, err := m.Store.Propose(ctx, command.DestroyProject{By: m.CleanupBy(ctx), Name: p.Name, Data: !keeps})
+	if err == nil && keeps {
+		a.Report.Warn(fmt.Sprintf("%s is destroyed, but its volumes are kept, because they may have new data", p.Name))
+	}
+	return err
+}
