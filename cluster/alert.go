@@ -41,12 +41,6 @@ const (
 	TargetTeams        TargetKind = "teams"        // an Adaptive Card, for a workflow of Microsoft Teams
 )
 
-// LevelAlerts is the feature level that introduced alerts.
-const LevelAlerts = 3
-
-// LevelChannelOptions is the feature level that introduced TargetTeams, and smtps:// and private CAs for targets.
-const LevelChannelOptions = 4
-
 const (
 	// maxAlertFor limits AlertRule.For, because each evaluation queries that whole period.
 	maxAlertFor = 24 * time.Hour

@@ -16,8 +16,6 @@ const (
 	alertInternalCertificate AlertName = "certificate-internal"
 	alertSourceFailing       AlertName = "source-failing"
 	alertProjectSource       AlertName = "project-source-failing"
-	// levelInternalCertificate is the feature level that added these rules.
-	levelInternalCertificate = 5
 )
 
 // alertConnections came with LevelRouting.

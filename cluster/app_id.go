@@ -9,9 +9,6 @@ import (
 	"time"
 )
 
-// LevelAppIDs is the feature level from which every app has an ID.
-const LevelAppIDs = 5
-
 // AppID identifies an app. It survives a rename, and a later app with the same name has another. It has the syntax of
 // an AppKey, so it is valid in paths and image names.
 type AppID string

@@ -22,14 +22,6 @@ func (id ArchiveID) Validate() error {
 	return nil
 }
 
-// LevelBackupDefaults is the feature level from which volumes are backed up by default, and the cursors of database logs
-// have checksums.
-const LevelBackupDefaults = 5
-
-// LevelIncrementalBackups is the feature level from which full backups are stored as chunks, servers only cache what the
-// bucket has, and nodes can send only the changed files of a volume.
-const LevelIncrementalBackups = 6
-
 // BackupsKept is the retention period of backups. It also applies after their volume or app is destroyed.
 const BackupsKept = 7 * 24 * time.Hour
 

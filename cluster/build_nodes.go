@@ -1,8 +1,5 @@
 package cluster
 
-// LevelBuildNodes is the feature level of builds that run on other nodes than the leader, or outlive it.
-const LevelBuildNodes = 5
-
 // LabelBuilds is the node label that decides where builds and their tests run.
 const LabelBuilds = "builds"
 

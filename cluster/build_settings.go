@@ -8,9 +8,6 @@ import (
 	"unicode/utf8"
 )
 
-// LevelBuildSettings is the feature level of App.BuildSettings, ManualSettings.Port, and retries with changes.
-const LevelBuildSettings = 5
-
 // maxSettingBytes limits each field of BuildSettings.
 const maxSettingBytes = 2000
 

@@ -9,12 +9,6 @@ import (
 	"paas/cluster/radix"
 )
 
-// LevelDelivery is the feature level of jobs, sources, child apps, promotion, CI rules and SSH keys.
-const LevelDelivery = 4
-
-// LevelReviewAuthors is the feature level of ReviewHead.Unverified.
-const LevelReviewAuthors = 5
-
 // Child marks a review app, a test app, a rehearsal app, or a database of one of them. A child has the roles of its
 // parent, and no backups, alerts, jobs or custom domains. It is destroyed with its parent, and its volumes with it.
 type Child struct {

@@ -1,9 +1,5 @@
 package cluster
 
-// LevelRehearsals is the feature level of rehearsal apps, of the settings for them in Rollout, and of nodes that isolate
-// containers.
-const LevelRehearsals = 5
-
 // RehearsalRun marks the child in which a release is tried on copies of its parent's databases. The leader destroys
 // that child when no request uses it.
 type RehearsalRun struct {

@@ -7,12 +7,6 @@ import (
 	"strings"
 )
 
-// LevelProjects is the feature level of projects, container options, files, command checks and public ports.
-const LevelProjects = 4
-
-// LevelMountOptions is the feature level of read-only and seeded mounts.
-const LevelMountOptions = 5
-
 // Container has the options of a process type's containers. None of them grants access to the host.
 type Container struct {
 	// NoInit makes the image's program process 1.

@@ -6,9 +6,6 @@ import (
 	"time"
 )
 
-// LevelDataRollbacks is the feature level that introduced DataPoint and DataRollback.
-const LevelDataRollbacks = 5
-
 // DataPoint locates the data that a database or a volume had before a deployment: in its backups, or in a kept volume.
 type DataPoint struct {
 	// Database is the owner of the data. With Files, it is an app.

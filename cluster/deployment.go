@@ -58,10 +58,6 @@ func (v ReleaseVersion) ResultText(problem string) string {
 	return v.String() + " is live"
 }
 
-// LevelDataOwners is the feature level from which an app stays with its data: rollbacks keep the variables of links and
-// manual settings, volumes are restored in place, and projects own their generated secrets.
-const LevelDataOwners = 5
-
 // Relink is the change of an app's links that a deployment carries. If that fails, each link has the variables that it
 // had before.
 type Relink struct {

@@ -2,9 +2,6 @@ package cluster
 
 import "strings"
 
-// LevelCauses is the feature level from which events have arguments, and failures have their causes as data.
-const LevelCauses = 6
-
 // EventArgs has the parts of an event's text that programs need.
 type EventArgs struct {
 	Project ProjectName `json:"project,omitempty" doc:"The project of a commit that was not deployed"`

@@ -11,9 +11,6 @@ import (
 	"strings"
 )
 
-// LevelVariants is the feature level of Release.Variants.
-const LevelVariants = 4
-
 // Image names bytes, never a tag: each agent forms the reference for its own
 // registry endpoint from Repository and Digest.
 type Image struct {

@@ -6,9 +6,6 @@ import (
 	"strings"
 )
 
-// LevelInheritPatterns is the feature level of patterns in ReviewSettings.Inherit.
-const LevelInheritPatterns = 6
-
 // Inherit has the entries of --inherit, which choose what a review app or an environment gets from its parent. An entry is
 // a name, or a pattern of path.Match.
 type Inherit []string

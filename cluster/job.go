@@ -100,9 +100,6 @@ func (j *Job) Validate() error {
 	return nil
 }
 
-// levelExtendedCron is the feature level of the schedules that cron.Extended describes.
-const levelExtendedCron = 5
-
 // ScheduleLevel returns the feature level that j's schedule needs, or 0 if any job may have it. j may be nil.
 func (j *Job) ScheduleLevel() int {
 	if j != nil && cron.Extended(j.Cron) {
@@ -318,9 +315,6 @@ type Fire struct {
 	// at Due, without a run.
 	Rewinds *time.Time `json:"rewinds,omitempty"`
 }
-
-// LevelClockCorrection is the feature level from which times that a wrong clock has put in the future are corrected.
-const LevelClockCorrection = 5
 
 // MaxClockLead is how far a recorded time may be in the future before it counts as the result of a wrong clock.
 const MaxClockLead = time.Hour

@@ -27,9 +27,6 @@ type Link struct {
 	Retired bool `json:"-" cbor:"retired,omitempty"`
 }
 
-// LevelPools is the feature level that introduced Link.Pool, and the extension that runs the pool.
-const LevelPools = 5
-
 // Variables returns the names of the variables that belong to l.
 func (l Link) Variables() (all []string) {
 	if l.Variable != "" {
@@ -78,8 +75,6 @@ const (
 	MaxLinks = 200
 	// LinkNumbers is the number of addresses available for an app's links.
 	LinkNumbers = 240
-	// LevelLinks is the feature level that introduced the hosts' gateways.
-	LevelLinks = 3
 	// LinkedWebPort is forwarded to whichever port the linked app listens on.
 	LinkedWebPort = 80
 )

@@ -153,9 +153,6 @@ const (
 	DefaultCheckFailures = 3
 )
 
-// LevelProcessSettings is the feature level of Process.StopFirst and Process.Manual.
-const LevelProcessSettings = 4
-
 // ManualSettings are the settings of a process type that were made by command. Later releases keep them, unless the
 // app's source has the same setting. A zero field is not set.
 type ManualSettings struct {

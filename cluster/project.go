@@ -19,10 +19,6 @@ const (
 	ProcessMain ProcessType = "main"
 	// MaxServices limits the services of a project, each of which may be linked to all others.
 	MaxServices = MaxLinks
-	// LevelProjectRevisions is the feature level of ProjectMember.Revision.
-	LevelProjectRevisions = 5
-	// LevelEnvironments is the feature level of projects with settings of their own, and of references in variables.
-	LevelEnvironments = 5
 	// maxAliases limits ProjectMember.Aliases.
 	maxAliases = 20
 )

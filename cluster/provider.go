@@ -32,9 +32,6 @@ const GoogleIssuer = "https://accounts.google.com"
 // GitHubURL is the address of GitHub's public service.
 const GitHubURL = "https://github.com"
 
-// LevelProviderOptions is the feature level that introduced Provider.GitHub and Provider.Scopes.
-const LevelProviderOptions = 4
-
 // Provider is the identity provider through which users sign in.
 type Provider struct {
 	// GitHub is set for GitHub and GitHub Enterprise, which use OAuth 2.0 and a REST API instead of OpenID Connect.

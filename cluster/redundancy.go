@@ -1,8 +1,5 @@
 package cluster
 
-// LevelRedundancy is the feature level that introduced Settings.Survived, Settings.BackupKey and AlertRedundancyLost.
-const LevelRedundancy = 5
-
 // AlertRedundancyLost fires when the cluster would no longer survive a kind of loss that is in Settings.Survived.
 const AlertRedundancyLost AlertName = "redundancy-lost"
 

@@ -12,9 +12,6 @@ import (
 )
 
 const (
-	// LevelRenames is the feature level that introduced renaming apps. Agents below it look a volume up by the name of
-	// its app.
-	LevelRenames = 3
 	// maxFormerNames limits the former names that still resolve to an app.
 	maxFormerNames = 20
 )

@@ -109,9 +109,6 @@ func (d *Draft) PutRepository(r Repository) {
 	radix.Set(&d.s.repositories, r.App, &r)
 }
 
-// LevelRetention is the feature level at which old branches are deleted.
-const LevelRetention = 4
-
 // The default and the limit of App.GitRetentionDays. At the default, 40 new branches a day stay below MaxRefs.
 const (
 	DefaultGitRetentionDays = 180

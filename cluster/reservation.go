@@ -21,10 +21,6 @@ func (r Reservation) Sub(o Reservation) Reservation {
 	return Reservation{MemoryBytes: r.MemoryBytes - o.MemoryBytes, CPUMilli: r.CPUMilli - o.CPUMilli}
 }
 
-// LevelReservations is the feature level from which CPU is reserved only for processes that request it. Below it every
-// process reserves its weight, because servers of the first version do so when they check a plan.
-const LevelReservations = 3
-
 // Reserves returns the reservation for one replica of p.
 func (s *Settings) Reserves(p Process) Reservation {
 	r := Reservation{MemoryBytes: p.MemoryBytes, CPUMilli: p.CPUMilli}

@@ -1,8 +1,5 @@
 package cluster
 
-// LevelRestartPolicy is the feature level of Container.Restart, for servers and agents.
-const LevelRestartPolicy = 5
-
 // RestartPolicy decides whether a replica starts again after an exit. The zero value is that of releases
 // that have none, and acts like RestartAlways.
 type RestartPolicy string

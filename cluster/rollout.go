@@ -14,8 +14,6 @@ const (
 	DefaultCanaryTime = 5 * time.Minute
 	// MaxCanaryTime is the maximum length of a canary. The app's next deployment waits for it.
 	MaxCanaryTime = 24 * time.Hour
-	// LevelCanaries is the feature level that introduced canaries.
-	LevelCanaries = 3
 	// CodeCanaryErrors and CodeCanarySlow are the failure codes of a deployment whose canary did worse than the current
 	// release.
 	CodeCanaryErrors = "canary.errors"
@@ -156,8 +154,6 @@ const (
 	TrialTime = 30 * time.Second
 	// CodeRelapsed is the failure code of a deployment whose release crashed during its trial.
 	CodeRelapsed = "live.crashed"
-	// LevelTrials is the feature level that introduced automatic rollbacks after a failed trial.
-	LevelTrials = 3
 )
 
 // OnTrial returns the deployment of app's current release if that release is on trial at now and the previous release

@@ -20,12 +20,6 @@ type Service struct {
 	Extensions []string `json:"extensions,omitempty"`
 }
 
-// LevelDatabaseOptions is the feature level that introduced Service.Extensions and Link.Databases.
-const LevelDatabaseOptions = 4
-
-// LevelMoreKinds is the feature level that introduced MySQL and MongoDB.
-const LevelMoreKinds = 5
-
 // PoolExtension is the extension that runs a connection pool.
 const PoolExtension = "pgbouncer"
 

@@ -11,9 +11,6 @@ import (
 	"paas/cluster/radix"
 )
 
-// LevelSettings is the feature level from which the state holds the settings that users can change.
-const LevelSettings = 5
-
 // Settings holds the identity and the settings of the cluster.
 type Settings struct {
 	ID        ClusterID `json:"id"`

@@ -9,12 +9,6 @@ import (
 	"paas/cluster/radix"
 )
 
-// LevelTasks is the feature level that introduced tasks, and events for the start and the end of every copy.
-const LevelTasks = 5
-
-// LevelTaskResults is the feature level from which tasks have results, locks and uploads, and outlast a sign-out.
-const LevelTaskResults = 6
-
 // TaskID identifies a task.
 type TaskID string
 

@@ -2,9 +2,6 @@ package cluster
 
 import "strings"
 
-// LevelAgents is the feature level that introduced Token.Restriction. An older server would not enforce it.
-const LevelAgents = 5
-
 // Restriction narrows a token of ScopeDeploy for a coding agent. It is not a Scope, because scopes are ordered and
 // older clients refuse unknown ones. The zero value restricts nothing.
 type Restriction string

@@ -11,9 +11,6 @@ import (
 	"paas/cluster/format"
 )
 
-// LevelRouting is the feature level of timeouts, size and connection limits, and response headers. Routers need it too.
-const LevelRouting = 5
-
 // Defaults and limits of TrafficRules.
 const (
 	DefaultTimeout     = 30 * time.Second // Heroku's H12

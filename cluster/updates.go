@@ -10,9 +10,6 @@ import (
 	"paas/cluster/cron"
 )
 
-// levelUpdates is the feature level of App.Updates.
-const levelUpdates = 5
-
 // DefaultUpdateSchedule opens a maintenance window each night.
 const DefaultUpdateSchedule = "0 3 * * *"
 

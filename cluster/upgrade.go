@@ -94,14 +94,3 @@ func (s *State) MayRevertServer(now time.Time) bool {
 	}
 	return now.Before(u.EndedAt.Add(RestartTime)) // a silent server is not marked as down at once
 }
-
-// FeatureLevel is this program's: it rises with every version that brings commands
-// or fields which older ones do not know, or that applies commands in another way.
-const FeatureLevel = 6
-
-// LevelOrigins is the feature level from which the state records who has set each setting, and what it refers to.
-const LevelOrigins = 6
-
-// LevelRecovery is the feature level of the commands and fields that protect and recover data: adoption of volumes,
-// scheduled backups of the state, and failover settings.
-const LevelRecovery = 4

@@ -78,6 +78,3 @@ func (l *Latencies) Quantile(q float64) time.Duration {
 	}
 	return 0
 }
-
-// LevelPackedMetrics is the feature level from which servers send each other metrics in the encoding of package pack.
-const LevelPackedMetrics = 4

@@ -12,9 +12,6 @@ import (
 	"paas/cluster/radix"
 )
 
-// LevelUsers is the feature level that introduced users, their tokens, and the detail fields of events.
-const LevelUsers = 3
-
 // UserName is a user's unique name: an email address or a short name.
 type UserName string
 

@@ -8,9 +8,6 @@ import (
 	"paas/cluster/radix"
 )
 
-// LevelSharedVolumes is the feature level of Volume.Shared.
-const LevelSharedVolumes = 4
-
 // Attachment is the path at which a process type mounts a volume.
 type Attachment struct {
 	Process ProcessType `json:"process"`

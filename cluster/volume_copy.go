@@ -24,9 +24,6 @@ const (
 	CopyEmpty   CopyKind = "empty"   // the target gets no files, and replaces InPlaceOf
 )
 
-// LevelImports is the feature level of CopyImport and CopyEmpty.
-const LevelImports = 5
-
 // CopyPhase is the progress of a VolumeCopy.
 type CopyPhase string
 

@@ -5,9 +5,6 @@ import (
 	"strings"
 )
 
-// LevelLiveMoves is the feature level of VolumeCopy.Volumes, and of nodes that can copy a volume in two passes.
-const LevelLiveMoves = 6
-
 // IsLiveMove reports whether c belongs to a move that begins while the volumes are in use. A move that was begun below
 // LevelLiveMoves has one volume, and stops its process types at once.
 func (c *VolumeCopy) IsLiveMove() bool { return len(c.Volumes) > 0 }

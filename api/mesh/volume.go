@@ -28,7 +28,7 @@ type VolumeRequest struct {
 }
 
 // LevelVolumeFiles is the feature level of nodes that know VolumeRequest.Files.
-const LevelVolumeFiles = 5
+const LevelVolumeFiles = cluster.LevelVolumeFiles
 
 // FilesAction is the operation of a FilesRequest.
 type FilesAction string
@@ -97,7 +97,7 @@ func (s *SessionServer) Volume(ctx context.Context, id cluster.NodeID, in Volume
 }
 
 // LevelAdoption is the feature level of nodes that have AdoptionCalls.
-const LevelAdoption = 5
+const LevelAdoption = cluster.LevelAdoption
 
 // ForeignVolume is a volume that another cluster has left on a node.
 type ForeignVolume struct {

@@ -6,14 +6,11 @@ import (
 	"paas/cluster"
 )
 
-// levelAllAppNames is the feature level from which an app can have any name whose host the cluster does not serve.
-const levelAllAppNames = 5
-
-// checkOlderServers refuses the names that servers below levelAllAppNames reserve. All servers must reach the same
+// checkOlderServers refuses the names that servers below cluster.LevelAllAppNames reserve. All servers must reach the same
 // result for a log entry, so it runs when the command is applied.
 func checkOlderServers(s *cluster.State, name cluster.AppName) error {
 	reserved := []cluster.AppName{"api", "dashboard", "git", "paas", "registry", "www"}
-	if s.Settings().FeatureLevel >= levelAllAppNames || !slices.Contains(reserved, name) {
+	if s.Settings().FeatureLevel >= cluster.LevelAllAppNames || !slices.Contains(reserved, name) {
 		return nil
 	}
 	return cluster.Invalid("app_name", "app name %s is not available yet", name).

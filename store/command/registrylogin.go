@@ -40,14 +40,11 @@ func (c SetRegistryLogin) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// levelEarlyLogins is the feature level from which a registry login can precede its app.
-const levelEarlyLogins = 5
-
 func checkLoginApp(d *cluster.Draft, name cluster.AppName) error {
 	switch s := d.State(); {
 	case name == "":
 		return nil
-	case s.LookupApp(name) == nil && s.Settings().FeatureLevel >= levelEarlyLogins:
+	case s.LookupApp(name) == nil && s.Settings().FeatureLevel >= cluster.LevelEarlyLogins:
 		return name.Validate()
 	}
 	_, err := liveApp(d, name)
@@ -56,7 +53,7 @@ func checkLoginApp(d *cluster.Draft, name cluster.AppName) error {
 
 // LoginScope returns the app whose roles apply to its registry logins. Until it exists, only cluster-wide roles do.
 func LoginScope(s *cluster.State, app cluster.AppName) cluster.AppName {
-	if s.LookupApp(app) == nil && s.Settings().FeatureLevel >= levelEarlyLogins {
+	if s.LookupApp(app) == nil && s.Settings().FeatureLevel >= cluster.LevelEarlyLogins {
 		return ""
 	}
 	return app

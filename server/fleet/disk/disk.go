@@ -60,8 +60,6 @@ const (
 	// A disk that is low on space but has roomyBytes free keeps the build cache of the last recentCache.
 	roomyBytes  = 10 << 30
 	recentCache = 24 * time.Hour
-	// levelDiskRoutes is the feature level of servers that have the peer routes.
-	levelDiskRoutes = 5
 )
 
 // Trim frees space because a disk of this server is filling up.
@@ -143,7 +141,7 @@ func (m *Manager) request(ctx context.Context, method, node string) (*api.DiskUs
 			WithHint("see what uses its disk by running this on the node: docker system df")
 	case !n.Server:
 		usage.Problem = "agents report only their file systems; for details, run this on the node: docker system df"
-	case n.FeatureLevel < levelDiskRoutes:
+	case n.FeatureLevel < cluster.LevelDiskRoutes:
 		return nil, cluster.Conflict("upgrade", "server %s runs version %s, which does not support this", n.Name, n.Version).
 			WithHint("upgrade " + n.Name + ", then try again")
 	default:

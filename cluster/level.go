@@ -1,0 +1,80 @@
+package cluster
+
+// FeatureLevel is this program's. It rises with every version that brings commands or fields which older ones do not
+// know, or that applies commands in another way. A released level never gets another feature.
+//
+// This file lists the features of all levels. Levels 1 and 2 differ only in their commands.
+const FeatureLevel = 6
+
+// The features of level 3.
+const (
+	LevelAlerts       = 3 // alerts
+	LevelAppFolders   = 3 // a folder to build; older servers would build the root
+	LevelCanaries     = 3 // canaries
+	LevelLinks        = 3 // the gateways of nodes
+	LevelProtocols    = 3 // a Process.Protocol other than HTTP/1
+	LevelRedirects    = 3 // domains that redirect
+	LevelRenames      = 3 // renaming apps; older agents look a volume up by the name of its app
+	LevelReservations = 3 // only processes that request CPU reserve it; before, each reserves its weight
+	LevelRetries      = 3 // deploying a release again
+	LevelTrials       = 3 // automatic rollbacks after a failed trial
+	LevelUsers        = 3 // users, their tokens, and the detail fields of events
+)
+
+// The features of level 4.
+const (
+	LevelChannelOptions  = 4 // TargetTeams, and smtps:// and private CAs for notification channels
+	LevelDatabaseOptions = 4 // Service.Extensions and Link.Databases
+	LevelDelivery        = 4 // jobs, sources, child apps, promotion, CI rules and SSH keys
+	LevelPackedMetrics   = 4 // servers send each other metrics in the encoding of package pack
+	LevelProcessSettings = 4 // Process.StopFirst and Process.Manual
+	LevelProjects        = 4 // projects, container options, files, command checks and public ports
+	LevelProviderOptions = 4 // Provider.GitHub and Provider.Scopes
+	LevelRecovery        = 4 // adoption of volumes, scheduled backups of the state, and failover settings
+	LevelRetention       = 4 // old branches are deleted
+	LevelSharedVolumes   = 4 // Volume.Shared
+	LevelVariants        = 4 // Release.Variants
+)
+
+// The features of level 5.
+const (
+	LevelAdoption            = 5 // nodes have mesh.AdoptionCalls
+	LevelAgents              = 5 // Token.Restriction, which an older server would not enforce
+	LevelAllAppNames         = 5 // an app can have any name whose host the cluster does not serve
+	LevelAppIDs              = 5 // every app has an ID
+	LevelBackupDefaults      = 5 // volumes are backed up by default; cursors of database logs have checksums
+	LevelBuildNodes          = 5 // builds that run on other nodes than the leader, or outlive it
+	LevelBuildSettings       = 5 // App.BuildSettings, ManualSettings.Port, and retries with changes
+	LevelClockCorrection     = 5 // times that a wrong clock has put in the future are corrected
+	LevelDataOwners          = 5 // rollbacks keep links and manual settings; restores in place; secrets of projects
+	LevelDataRollbacks       = 5 // DataPoint and DataRollback
+	LevelDiskRoutes          = 5 // servers have the peer routes for disk usage
+	LevelEarlyLogins         = 5 // a registry login can precede its app
+	LevelEnvironments        = 5 // projects with settings of their own, and references in variables
+	levelExtendedCron        = 5 // the schedules that cron.Extended describes
+	LevelImports             = 5 // CopyImport and CopyEmpty
+	levelInternalCertificate = 5 // default alerts, such as those for internal certificates and failing sources
+	LevelMoreKinds           = 5 // MySQL and MongoDB
+	LevelMountOptions        = 5 // read-only and seeded mounts
+	LevelPools               = 5 // Link.Pool, and the extension that runs the pool
+	LevelProjectRevisions    = 5 // ProjectMember.Revision
+	LevelRedundancy          = 5 // Settings.Survived, Settings.BackupKey and AlertRedundancyLost
+	LevelRehearsals          = 5 // rehearsal apps, their settings in Rollout, and nodes that isolate containers
+	LevelRestartPolicy       = 5 // Container.Restart, for servers and agents
+	LevelReviewAuthors       = 5 // ReviewHead.Unverified
+	LevelRouting             = 5 // paths, UDP, sign-in, timeouts, limits and response headers, also for routers
+	LevelSettings            = 5 // the state holds the settings that users can change
+	LevelTasks               = 5 // tasks, and events for the start and the end of every copy
+	levelUpdates             = 5 // App.Updates
+	LevelVolumeFiles         = 5 // nodes know mesh.VolumeRequest.Files
+)
+
+// The features of level 6.
+const (
+	LevelCauses             = 6 // events have arguments, and failures have their causes as data
+	LevelIncrementalBackups = 6 // full backups are chunks, servers only cache the bucket, nodes send changed files
+	LevelInheritPatterns    = 6 // patterns in ReviewSettings.Inherit
+	LevelLiveMoves          = 6 // VolumeCopy.Volumes, and nodes that can copy a volume in two passes
+	LevelOrigins            = 6 // the state records who has set each setting, and what it refers to
+	LevelTaskResults        = 6 // tasks have results, locks and uploads, and outlast a sign-out
+)
