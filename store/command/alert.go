@@ -105,8 +105,6 @@ type SetAlertTarget struct {
 	Target cluster.AlertTarget // CreatedAt and CreatedBy are taken from By
 }
 
-func (c SetAlertTarget) fieldLevel() int { return deliveryLevelIf(c.Target.Deploys) }
-
 func (c SetAlertTarget) apply(d *cluster.Draft) (Outcome, error) {
 	t := c.Target
 	if err := t.Validate(); err != nil {
@@ -188,13 +186,6 @@ type ChangeAlerts struct {
 	Survived cluster.LossKind `cbor:",omitempty"`
 }
 
-func (c ChangeAlerts) fieldLevel() int {
-	if c.Survived != "" {
-		return cluster.LevelRedundancy
-	}
-	return 0
-}
-
 // arm reports whether c.Survived is new.
 func (c ChangeAlerts) arm(d *cluster.Draft) bool {
 	s := *d.State().Settings()
@@ -258,8 +249,6 @@ type NoteAlertsTold struct {
 	// Deploys is the index of the last deployment event that it received.
 	Deploys uint64 `cbor:",omitempty"`
 }
-
-func (c NoteAlertsTold) fieldLevel() int { return deliveryLevelIf(c.Deploys != 0) }
 
 func (c NoteAlertsTold) apply(d *cluster.Draft) (Outcome, error) {
 	found, err := d.State().AlertTarget(c.Target)

@@ -17,13 +17,6 @@ type CreateApp struct {
 	Project cluster.ProjectName `cbor:",omitempty"`
 }
 
-func (c CreateApp) fieldLevel() int {
-	if c.Project != "" {
-		return cluster.LevelEnvironments
-	}
-	return 0
-}
-
 func (c CreateApp) apply(d *cluster.Draft) (Outcome, error) {
 	if err := c.Name.Validate(); err != nil {
 		return Outcome{}, err
@@ -100,13 +93,6 @@ type UpdateApp struct {
 	Folder *string `cbor:",omitempty"`
 	// Build replaces the app's build settings.
 	Build *cluster.BuildSettings `cbor:",omitempty"`
-}
-
-func (c UpdateApp) fieldLevel() int {
-	if c.Build != nil {
-		return cluster.LevelBuildSettings
-	}
-	return 0
 }
 
 func (c UpdateApp) setBuildSettings(d *cluster.Draft, app *cluster.App) error {

@@ -126,16 +126,6 @@ type KeepArchive struct {
 	Succeeds cluster.ArchiveID `cbor:",omitempty"`
 }
 
-func (c KeepArchive) fieldLevel() int {
-	switch {
-	case c.Succeeds != "":
-		return cluster.LevelClockCorrection
-	case c.Default:
-		return cluster.LevelBackupDefaults
-	}
-	return 0
-}
-
 func (c KeepArchive) endPredecessor(d *cluster.Draft) error {
 	found := d.State().ArchiveOf(c.App, c.Volume)
 	if found == nil || found.ID != c.Succeeds || !found.Scheduled {

@@ -18,13 +18,6 @@ type StartBuild struct {
 	Request   *cluster.BuildRequest `cbor:",omitempty"`
 }
 
-func (c StartBuild) fieldLevel() int {
-	if c.Resumable || c.Request != nil {
-		return cluster.LevelBuildNodes
-	}
-	return 0
-}
-
 func (c StartBuild) apply(d *cluster.Draft) (Outcome, error) {
 	if _, err := liveApp(d, c.App); err != nil {
 		return Outcome{}, err
@@ -56,13 +49,6 @@ type FinishBuild struct {
 	// Rejected ends a build again that has succeeded, because it gets no release. Only State and Failure apply.
 	// Such a build can be cancelled only while it is resumable, because no other record tells whether it has a release.
 	Rejected bool `cbor:",omitempty"`
-}
-
-func (c FinishBuild) fieldLevel() int {
-	if c.Rejected {
-		return cluster.LevelRehearsals
-	}
-	return 0
 }
 
 func (c FinishBuild) apply(d *cluster.Draft) (Outcome, error) {

@@ -16,13 +16,6 @@ type CreateChild struct {
 	Child cluster.Child
 }
 
-func (c CreateChild) fieldLevel() int {
-	if c.Child.Rehearsal != nil {
-		return cluster.LevelRehearsals
-	}
-	return 0
-}
-
 func (c CreateChild) apply(d *cluster.Draft) (Outcome, error) {
 	s := d.State()
 	parent, err := liveApp(d, c.Child.Parent)
@@ -98,8 +91,6 @@ type ChildSetup struct {
 	Links     []cluster.Link
 	Inherited []string
 }
-
-func (c ConfigureChild) fieldLevel() int { return levelOfValues(c.Set) }
 
 func (c ConfigureChild) apply(d *cluster.Draft) (Outcome, error) {
 	app, err := liveApp(d, c.App)

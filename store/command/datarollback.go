@@ -27,13 +27,6 @@ type BeginDataRollback struct {
 	Runs []cluster.RunRef `cbor:",omitempty"`
 }
 
-func (c BeginDataRollback) fieldLevel() int {
-	if len(c.Runs) > 0 || slices.ContainsFunc(c.Points, func(p cluster.DataPoint) bool { return p.Files != "" }) {
-		return cluster.LevelOrigins
-	}
-	return 0
-}
-
 func (c BeginDataRollback) authorize(p permission) (err error) {
 	for _, point := range c.Points {
 		if db := p.state.AppWithID(point.Database); db != nil {

@@ -362,13 +362,6 @@ type BeginCommand struct {
 	Data []cluster.DataPoint `cbor:",omitempty"`
 }
 
-func (c BeginCommand) fieldLevel() int {
-	if len(c.Data) > 0 {
-		return cluster.LevelDataRollbacks
-	}
-	return 0
-}
-
 // CodeCommandBegun is of a release command that is not run a second time.
 const CodeCommandBegun = "command_begun"
 

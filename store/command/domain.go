@@ -26,13 +26,6 @@ func (c AddDomain) domain() cluster.Domain {
 		Path: c.Path, Strip: c.Strip, RedirectURL: c.RedirectURL}
 }
 
-func (c AddDomain) fieldLevel() int {
-	if c.Port != 0 {
-		return max(cluster.LevelProjects, c.routerLevel())
-	}
-	return c.routerLevel()
-}
-
 func (c AddDomain) apply(d *cluster.Draft) (Outcome, error) {
 	app, err := liveApp(d, c.App)
 	if err != nil {

@@ -6,20 +6,6 @@ import (
 	"paas/cluster"
 )
 
-func (c AddDomain) routerLevel() int {
-	if c.Path != "" || c.Strip || c.RedirectURL != "" {
-		return cluster.LevelRouting
-	}
-	return 0
-}
-
-func (c RemoveDomain) fieldLevel() int {
-	if c.Path != "" {
-		return cluster.LevelRouting
-	}
-	return 0
-}
-
 // putPath adds a path, or changes it in place, so that its requests never go to another app in between.
 func (c AddDomain) putPath(d *cluster.Draft) (Outcome, error) {
 	x := c.domain()

@@ -1,29 +1,6 @@
 package command
 
-import (
-	"slices"
-
-	"paas/cluster"
-)
-
-// withoutCauses returns c without the fields of cluster.LevelCauses.
-func withoutCauses(c Command) Command {
-	switch c := c.(type) {
-	case Audit:
-		c.Args = cluster.EventArgs{}
-		return c
-	case Observe:
-		c.Observations = slices.Clone(c.Observations)
-		for i := range c.Observations {
-			c.Observations[i].Observation.Symptom = cluster.Symptom{}
-		}
-		return c
-	case FinishBuild:
-		c.Cause = ""
-		return c
-	}
-	return c
-}
+import "paas/cluster"
 
 // ResolveFailures marks the open failures of an app as resolved, because its source asks for the current release
 // again. They stay in its history, but no longer affect its status or its alerts.

@@ -65,19 +65,3 @@ func replaceIssuers(d *cluster.Draft, replace func(old cluster.Issuer, createdBy
 		}
 	}
 }
-
-// withoutIssuers returns c as servers below cluster.LevelOrigins know it.
-func withoutIssuers(c Command) Command {
-	switch c := c.(type) {
-	case CreateToken:
-		c.Token.Issuer = cluster.Issuer{}
-		return c
-	case CreateJoin:
-		c.Join.Issuer = cluster.Issuer{}
-		return c
-	case RevokeToken:
-		c.Logout = false
-		return c
-	}
-	return c
-}

@@ -152,20 +152,6 @@ func (c StopRun) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-func (c ApplyPlan) fieldLevel() int {
-	if slices.ContainsFunc(c.Plan.Fires, func(f cluster.Fire) bool { return f.Rewinds != nil }) {
-		return cluster.LevelClockCorrection
-	}
-	return deliveryLevelIf(len(c.Plan.Finish)+len(c.Plan.Fires) > 0)
-}
-
-func deliveryLevelIf(used bool) int {
-	if used {
-		return cluster.LevelDelivery
-	}
-	return 0
-}
-
 // fire applies the decisions about due times and returns their number. A run is placed in the same step that moves
 // LastDue, so no due time runs twice.
 func (c ApplyPlan) fire(d *cluster.Draft) (fired int) {

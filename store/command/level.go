@@ -2,152 +2,75 @@ package command
 
 import (
 	"fmt"
-	"maps"
-	"slices"
-	"time"
+	"reflect"
 
 	"paas/cluster"
 )
 
-// gated is a command with fields that are newer than its type.
-type gated interface {
-	// fieldLevel returns the feature level of the newest field that is set, or 0.
-	fieldLevel() int
+// levelRule is a row of levelRules. It has either needed or downgrade, and ignores commands of other types.
+type levelRule struct {
+	needed    func(Command) int // 0 if the command does not have the content
+	routers   bool              // routers need that level too
+	downgrade func(c Command, level int) Command
 }
 
-// levelNeeded returns the feature level that c requires: the level of its type, or higher if it has fields whose
-// meaning an older server would miss. Downgrade removes the fields that are safe to omit.
-func levelNeeded(c Command) int {
-	level := levelOf(typeOf(c))
-	if g, ok := c.(gated); ok {
-		level = max(level, g.fieldLevel())
-	}
-	level = max(level, projectLevel(c), unitLevel(c), scheduleLevel(c), routerLevelOf(c), recipeLevel(c))
-	if r, ok := c.(CreateRelease); ok {
-		for _, p := range r.Processes { // any of them: order does not matter
-			if p.Protocol != cluster.ProtocolHTTP1 {
-				level = max(level, 3)
-			}
-			if p.StopFirst || p.Manual != nil || p.Job != nil {
-				level = max(level, cluster.LevelProcessSettings)
-			}
+// needs returns the rule that a command needs level if it has some content.
+func needs[C any](level int, has func(C) bool) levelRule {
+	return needsLevelOf(func(c C) int {
+		if has(c) {
+			return level
 		}
-		level = max(level, declarationLevel(r.Declaration))
-		if len(r.Variants) > 0 {
-			level = max(level, cluster.LevelVariants)
-		}
-		if r.Canary != nil {
-			level = max(level, cluster.LevelCanaries)
-		}
-	}
-	if a, ok := c.(AddDomain); ok && a.Redirect != "" {
-		level = max(level, 3)
-	}
-	if r, ok := c.(Rollback); ok && r.Again {
-		level = max(level, 3)
-	}
-	if u, ok := c.(UpdateApp); ok && u.Folder != nil { // older servers would build the root instead
-		level = max(level, 3)
-	}
-	if a, ok := c.(AttachVolume); ok && a.Share {
-		level = max(level, cluster.LevelSharedVolumes)
-	}
-	if d, ok := c.(DetachVolume); ok && d.Process != "" {
-		level = max(level, cluster.LevelSharedVolumes)
-	}
-	if m, ok := c.(MovePair); ok && (m.After != 0 || m.Failover != nil) {
-		level = max(level, cluster.LevelRecovery)
-	}
-	if t, ok := c.(SetAlertTarget); ok && t.Target.Kind == cluster.TargetTeams {
-		level = max(level, cluster.LevelChannelOptions)
-	}
-	if p, ok := c.(SetProvider); ok && (p.Provider.GitHub || len(p.Provider.Scopes) > 0) {
-		level = max(level, cluster.LevelProviderOptions)
-	}
-	if t, ok := c.(CreateToken); ok && (t.Token.User != "" || t.Token.Invited) { // without these fields it would be an admin token
-		level = max(level, cluster.LevelUsers)
-	}
-	if l, ok := c.(LinkApp); ok && len(l.Databases) > 0 {
-		level = max(level, cluster.LevelDatabaseOptions)
-	}
-	return level
+		return 0
+	})
 }
 
-// declarationLevel returns the feature level that the newer fields of d need. d may be nil.
-func declarationLevel(d *cluster.Declaration) int {
-	switch {
-	case d != nil && d.OmitPort:
-		return cluster.LevelOrigins
-	case d != nil && len(d.CopiedDirs) > 0:
-		return cluster.LevelMountOptions
-	}
-	return 0
+// needsLevelOf is like needs, for a record that knows its own level.
+func needsLevelOf[C any](level func(C) int) levelRule {
+	return levelRule{needed: func(c Command) int {
+		if c, ok := c.(C); ok {
+			return level(c)
+		}
+		return 0
+	}}
 }
 
-// recipeLevel returns the feature level that the kind and the extensions of c's database need.
-func recipeLevel(c Command) int {
-	switch c := c.(type) {
-	case CreateService:
-		return c.Service.Level()
-	case AddExtensions:
-		return cluster.Service{Extensions: c.Names}.Level()
-	case BeginCopy:
-		if c.Service != nil {
-			return recipeLevel(*c.Service)
-		}
-	}
-	return 0
+// onRouters extends r to routers, because older ones would ignore the content.
+func onRouters(r levelRule) levelRule {
+	r.routers = true
+	return r
 }
 
-// scheduleLevel returns the feature level that the schedules of c's jobs need.
-func scheduleLevel(c Command) (level int) {
-	switch c := c.(type) {
-	case CreateRelease:
-		for _, p := range c.Processes { // any of them: order does not matter
-			level = max(level, p.Job.ScheduleLevel())
+// omitsBelow returns the rule that a command loses some fields below level. omit gets a shallow copy.
+func omitsBelow[C Command](level int, omit func(*C)) levelRule {
+	return levelRule{downgrade: func(c Command, current int) Command {
+		if _, ok := c.(C); !ok || current >= level {
+			return c
 		}
-	case SetJob:
-		if c.Job != nil {
-			level = c.Job.Job.ScheduleLevel()
-		}
-	}
-	return level
+		older := c.(C)
+		omit(&older)
+		return older
+	}}
 }
 
-// projectLevel returns cluster.LevelProjects if c has container options, a guest, or a variable that is not a shell name.
-func projectLevel(c Command) (level int) {
-	var keys []string
-	switch c := c.(type) {
-	case CreateRelease:
-		keys = slices.Collect(maps.Keys(c.DefaultConfig))
-		for _, p := range c.Processes { // any of them: order does not matter
-			level = max(level, p.NodeLevel())
-		}
-	case ChangeConfig:
-		keys = slices.Collect(maps.Keys(c.Set))
-	case LinkApp:
-		keys = []string{c.Variable}
-	case AttachVolume:
-		if c.Guest != "" {
-			return cluster.LevelProjects
-		}
-	case DetachVolume:
-		if c.Guest != "" {
-			return cluster.LevelProjects
+// levelsNeeded returns the feature levels that c requires of servers and of routers. The second may be 0.
+func levelsNeeded(c Command) (servers, routers int) {
+	c = reflect.Indirect(reflect.ValueOf(c)).Interface().(Command)
+	for _, r := range levelRules {
+		if r.routers {
+			routers = max(routers, r.needed(c))
+		} else if r.needed != nil {
+			servers = max(servers, r.needed(c))
 		}
 	}
-	if slices.ContainsFunc(keys, func(key string) bool { return !cluster.IsShellName(key) }) {
-		return max(level, cluster.LevelProjects)
-	}
-	return level
+	return max(levelOf(typeOf(c)), servers, routers), routers
 }
 
 // CheckLevel returns a KindConflict error if a server of the cluster may not support c.
 func CheckLevel(s *cluster.State, c Command) error {
 	set := s.Settings()
-	needed := levelNeeded(c)
+	needed, ofRouters := levelsNeeded(c)
 	if !s.Bootstrapped() || needed <= max(set.FeatureLevel, 1) {
-		return checkRouters(s, c)
+		return checkRouters(s, ofRouters)
 	}
 	e := cluster.Conflict("upgrade", "the change cannot be made yet")
 	for n := range s.Nodes() {
@@ -159,36 +82,28 @@ func CheckLevel(s *cluster.State, c Command) error {
 	return e.Because("not all servers have reported that they support it").WithHint("try again in a moment")
 }
 
+// checkRouters returns a KindConflict error if a router is below a level. One that is down counts, because it returns.
+func checkRouters(s *cluster.State, needed int) error {
+	if needed == 0 {
+		return nil
+	}
+	for n := range s.Nodes() {
+		if n.Router && n.FeatureLevel < needed {
+			return cluster.Conflict("upgrade", "the change cannot be made yet").
+				Because("the router on %s runs version %s, which does not support it", n.Name, n.Version).
+				WithFix("upgrade it", "paas cluster upgrade")
+		}
+	}
+	return nil
+}
+
 // Downgrade returns c without the fields that are newer than the cluster's feature level. A server rejects a whole log
 // entry if it has an unknown field.
 func Downgrade(s *cluster.State, c Command) Command {
-	if s.Settings().FeatureLevel < cluster.LevelOrigins {
-		c = withoutIssuers(c)
-	}
-	if s.Settings().FeatureLevel < cluster.LevelCauses {
-		c = withoutCauses(c)
-	}
-	if s.Settings().FeatureLevel >= cluster.LevelReservations {
-		return c
-	}
-	switch c := c.(type) {
-	case CreateRelease:
-		c.Processes = cluster.CloneConfig(c.Processes)
-		for t, p := range c.Processes { // each type once: order does not matter
-			p.CPUReserved, p.ReservedBytes, p.Autoscale, p.Traffic, p.Metrics = false, 0, nil, nil, ""
-			c.Processes[t] = p
+	for _, r := range levelRules {
+		if r.downgrade != nil {
+			c = r.downgrade(c, s.Settings().FeatureLevel)
 		}
-		c.Pushed, c.Prebuilt = false, ""
-		return c
-	case FinishBuild:
-		c.Bases = nil
-		return c
-	case CreateToken:
-		c.Token.Session, c.Token.Until = false, time.Time{}
-		return c
-	case ExchangeToken:
-		c.Token.Session, c.Token.Until = false, time.Time{}
-		return c
 	}
 	return c
 }

@@ -147,3 +147,13 @@ func TestADatabaseNeedsServersThatHaveItsRecipe(t *testing.T) {
 		}
 	}
 }
+
+func levelNeeded(c Command) int {
+	servers, _ := levelsNeeded(c)
+	return servers
+}
+
+func routerLevelOf(c Command) int {
+	_, routers := levelsNeeded(c)
+	return routers
+}

@@ -26,16 +26,6 @@ type LinkApp struct {
 	Followers map[string]cluster.Secret `cbor:",omitempty"`
 }
 
-func (c LinkApp) fieldLevel() int {
-	if len(c.Followers) > 0 || c.URL.Links != nil || hasLinkReferences(c.Databases) {
-		return cluster.LevelOrigins
-	}
-	if c.Pool {
-		return cluster.LevelPools
-	}
-	return 0
-}
-
 func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	app, err := liveApp(d, c.App)
 	if err != nil {
@@ -221,13 +211,6 @@ type UnlinkApp struct {
 	Keep []string `cbor:",omitempty"`
 	// Shared has the project's values for variables of the link, sealed for the app. They take the place of the link's.
 	Shared map[string]cluster.Secret `cbor:",omitempty"`
-}
-
-func (c UnlinkApp) fieldLevel() int {
-	if len(c.Keep)+len(c.Shared) > 0 {
-		return cluster.LevelOrigins
-	}
-	return 0
 }
 
 func (c UnlinkApp) apply(d *cluster.Draft) (Outcome, error) {

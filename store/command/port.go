@@ -22,20 +22,6 @@ type SetPorts struct {
 	OnlyUDP bool `cbor:",omitempty"`
 }
 
-func (c SetPorts) fieldLevel() int {
-	if c.OnlyUDP {
-		return cluster.LevelRouting
-	}
-	return c.routerLevel()
-}
-
-func (c SetPorts) routerLevel() int {
-	if slices.ContainsFunc(c.Ports, func(p cluster.PublicPort) bool { return p.UDP }) {
-		return cluster.LevelRouting
-	}
-	return 0
-}
-
 func (c SetPorts) apply(d *cluster.Draft) (Outcome, error) {
 	app, err := liveApp(d, c.App)
 	if err != nil {

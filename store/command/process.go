@@ -210,16 +210,6 @@ type AdjustProcess struct {
 	Settings cluster.ManualSettings
 }
 
-func (c AdjustProcess) fieldLevel() int {
-	if check := c.Settings.Check; check != nil && check.Kind == cluster.CheckUDP {
-		return cluster.LevelRouting
-	}
-	if c.Settings.Port != 0 {
-		return cluster.LevelBuildSettings
-	}
-	return 0
-}
-
 func (c AdjustProcess) apply(d *cluster.Draft) (Outcome, error) {
 	app, err := liveApp(d, c.App)
 	if err != nil {

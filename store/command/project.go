@@ -156,13 +156,6 @@ type ArrangeService struct {
 	Paused []cluster.ProcessType `cbor:",omitempty"`
 }
 
-func (c ArrangeService) fieldLevel() int {
-	if c.Paused != nil {
-		return cluster.LevelEnvironments
-	}
-	return 0
-}
-
 func (c ArrangeService) apply(d *cluster.Draft) (Outcome, error) {
 	app, err := liveApp(d, c.App)
 	if err != nil {

@@ -171,18 +171,3 @@ func (c ShareConfig) apply(d *cluster.Draft) (out Outcome, err error) {
 	d.PutApp(app)
 	return out, err
 }
-
-// levelOfValues returns the feature level that the attributes of variables need, or 0.
-func levelOfValues(config map[string]cluster.Secret) int {
-	if hasLinkReferences(config) {
-		return cluster.LevelOrigins
-	}
-	for _, value := range config { // any of them: order does not matter
-		if value.Shared != 0 || value.Refers != nil {
-			return cluster.LevelEnvironments
-		}
-	}
-	return 0
-}
-
-func (c ChangeConfig) fieldLevel() int { return levelOfValues(c.Set) }

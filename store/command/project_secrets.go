@@ -2,22 +2,6 @@ package command
 
 import "paas/cluster"
 
-func (c JoinProject) fieldLevel() int {
-	if len(c.Member.Owned.UDPPorts) > 0 {
-		return cluster.LevelRouting
-	}
-	if len(c.Secrets)+len(c.Member.Secrets) > 0 {
-		return cluster.LevelDataOwners
-	}
-	if c.Member.Adopted {
-		return cluster.LevelEnvironments
-	}
-	if c.Member.Revision != 0 {
-		return cluster.LevelProjectRevisions
-	}
-	return 0
-}
-
 // putProject creates the project's record if it has none, and stores the secrets. It reports whether it wrote anything.
 func (c JoinProject) putProject(d *cluster.Draft, app *cluster.App) bool {
 	p, exists := d.State().Project(c.Member.Name)

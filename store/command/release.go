@@ -59,28 +59,6 @@ type CreateRelease struct {
 	RestorePoint *cluster.RestorePoint `cbor:",omitempty"`
 }
 
-func (c CreateRelease) fieldLevel() int {
-	if hasLinkReferences(c.SetConfig) || c.RestorePoint != nil {
-		return cluster.LevelOrigins
-	}
-	if r := c.Rollout; r.Rehearse || r.RehearseMaxLock != 0 || r.RehearseOutbound {
-		return cluster.LevelRehearsals
-	}
-	for _, p := range c.Processes { // any of them: order does not matter
-		if p.Manual != nil && p.Manual.Port != 0 {
-			return cluster.LevelBuildSettings
-		}
-	}
-	if c.MovesData || levelOfValues(c.SetConfig) != 0 {
-		return cluster.LevelDataOwners
-	}
-	if c.Origin != nil || c.PromotedFrom != "" || len(c.Files) > 0 || c.Declaration != nil || c.SourceDigest != "" ||
-		len(c.SetConfig)+len(c.UnsetConfig) > 0 || c.IfLatest != nil || c.Mounts != nil || c.CommitInfo != nil {
-		return cluster.LevelDelivery
-	}
-	return 0
-}
-
 func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
 	app, err := liveApp(d, c.App)
 	if err != nil {

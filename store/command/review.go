@@ -21,13 +21,6 @@ type SetReviews struct {
 	Project  cluster.ProjectName `cbor:",omitempty"`
 }
 
-func (c SetReviews) fieldLevel() int {
-	if c.Settings != nil && cluster.Inherit(c.Settings.Inherit).HasPattern() {
-		return cluster.LevelInheritPatterns
-	}
-	return 0
-}
-
 func (c SetReviews) apply(d *cluster.Draft) (Outcome, error) {
 	s, u := d.State(), c.unit()
 	if err := checkUnit(d, u); err != nil {
@@ -65,8 +58,13 @@ func (c SetReviews) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
+func (c SetReviews) inheritsByPattern() bool {
+	return c.Settings != nil && cluster.Inherit(c.Settings.Inherit).HasPattern()
+}
+
 func (c SetReviews) check(s *cluster.State, settings cluster.ReviewSettings) error {
-	if s.Settings().FeatureLevel < c.fieldLevel() { // a pattern that an older version has refused stays refused in its log
+	// A pattern that an older version has refused stays refused in its log.
+	if s.Settings().FeatureLevel < cluster.LevelInheritPatterns && c.inheritsByPattern() {
 		return cluster.Invalid("config_key", "the cluster is too old for patterns in --inherit")
 	}
 	if c.Project == "" {
@@ -145,15 +143,6 @@ type RecordReviews struct {
 	// Closed reviews are removed, and their apps destroyed.
 	Closed  []cluster.ReviewID
 	Project cluster.ProjectName `cbor:",omitempty"`
-}
-
-func (c RecordReviews) fieldLevel() int {
-	for _, head := range c.Heads { // any of them: order does not matter
-		if head.Unverified != "" {
-			return cluster.LevelReviewAuthors
-		}
-	}
-	return 0
 }
 
 func (c RecordReviews) apply(d *cluster.Draft) (Outcome, error) {

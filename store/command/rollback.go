@@ -29,19 +29,6 @@ type Rollback struct {
 	SkipReleaseCommand bool `cbor:",omitempty"`
 }
 
-func (c Rollback) fieldLevel() int {
-	if c.SkipReleaseCommand {
-		return cluster.LevelOrigins
-	}
-	if c.Fix != nil {
-		return max(cluster.LevelBuildSettings, levelOfValues(c.Fix.Set))
-	}
-	if len(c.Keep) > 0 || c.MovesData {
-		return cluster.LevelDataOwners
-	}
-	return 0
-}
-
 func (c Rollback) apply(d *cluster.Draft) (Outcome, error) {
 	app, err := liveApp(d, c.App)
 	if err != nil {

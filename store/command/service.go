@@ -38,15 +38,6 @@ type SetLogins struct {
 	Renewed []RenewedValue
 }
 
-func (c SetLogins) fieldLevel() int {
-	for _, v := range c.Renewed {
-		if v.Release != 0 || v.New.Links != nil {
-			return cluster.LevelOrigins
-		}
-	}
-	return 0
-}
-
 func (c SetLogins) apply(d *cluster.Draft) (Outcome, error) {
 	app, err := liveService(d, c.App)
 	if err != nil {
@@ -100,13 +91,6 @@ type CreateService struct {
 	Parent cluster.AppName `cbor:",omitempty"`
 	// Project makes the database a service of a Compose project.
 	Project *cluster.ProjectMember `cbor:",omitempty"`
-}
-
-func (c CreateService) fieldLevel() int {
-	if c.Parent != "" || c.Project != nil {
-		return cluster.LevelDelivery
-	}
-	return 0
 }
 
 func (c CreateService) createApp(d *cluster.Draft) error {

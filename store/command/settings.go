@@ -17,15 +17,6 @@ type ChangeSettings struct {
 	Values map[string]cluster.SettingValue
 }
 
-func (c ChangeSettings) fieldLevel() (level int) {
-	for _, k := range setting.Keys() {
-		if _, named := c.Values[k.Name]; named {
-			level = max(level, k.Level)
-		}
-	}
-	return level
-}
-
 // maxOldDomains limits the old base domains, each of which costs a route and a certificate for every app.
 const maxOldDomains = 4
 

@@ -29,15 +29,6 @@ type StartTask struct {
 	NoWait bool `cbor:",omitempty"`
 }
 
-func (c StartTask) fieldLevel() int { return taskLevel(c.Details != nil || c.NoWait) }
-
-func taskLevel(hasNewerFields bool) int {
-	if hasNewerFields {
-		return cluster.LevelTaskResults
-	}
-	return 0
-}
-
 func (c StartTask) authorize(p permission) error {
 	if _, token := p.caller.Credential(); token == "" || token != c.Token {
 		return errPlatformOnly()
@@ -104,8 +95,6 @@ type AdvanceTask struct {
 	Checkpoint []byte `cbor:",omitempty"`
 }
 
-func (c AdvanceTask) fieldLevel() int { return taskLevel(len(c.Checkpoint) > 0) }
-
 func (c AdvanceTask) apply(d *cluster.Draft) (Outcome, error) {
 	found, err := d.State().Task(c.ID)
 	if err != nil || found.State != cluster.TaskRunning || c.Step < found.Step {
@@ -144,8 +133,6 @@ type CancelTask struct {
 	// Interrupt lets the rollouts continue that have started. A later command without it cancels those too.
 	Interrupt bool `cbor:",omitempty"`
 }
-
-func (c CancelTask) fieldLevel() int { return taskLevel(c.Interrupt) }
 
 func (c CancelTask) authorize(p permission) error {
 	user, token := p.caller.Credential()

@@ -36,16 +36,6 @@ func (c CreateToken) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-func (c CreateToken) fieldLevel() int {
-	if c.Token.Restriction != "" { // without it, the token would be a developer's
-		return cluster.LevelAgents
-	}
-	if c.Token.Delegated() {
-		return cluster.LevelDelivery
-	}
-	return 0
-}
-
 // maxSessions limits the concurrent browser sessions of a user.
 const maxSessions = 20
 

@@ -15,14 +15,6 @@ func (c SetReviews) unit() cluster.Unit    { return cluster.Unit{App: c.App, Pro
 func (c RecordReviews) unit() cluster.Unit { return cluster.Unit{App: c.App, Project: c.Project} }
 func (c ChangeReview) unit() cluster.Unit  { return cluster.Unit{App: c.App, Project: c.Project} }
 
-// unitLevel returns the feature level of a command that applies to a project instead of an app, or 0.
-func unitLevel(c Command) int {
-	if u, ok := c.(interface{ unit() cluster.Unit }); ok && u.unit().Project != "" {
-		return cluster.LevelEnvironments
-	}
-	return 0
-}
-
 // checkUnit returns an error unless u is a live app or a permanent project.
 func checkUnit(d *cluster.Draft, u cluster.Unit) (err error) {
 	switch {

@@ -136,19 +136,6 @@ type BeginCopy struct {
 	Uploaded cluster.VolumeID `cbor:",omitempty"`
 }
 
-func (c BeginCopy) fieldLevel() int {
-	if c.Copy.IsLiveMove() || c.Copy.Part != 0 {
-		return cluster.LevelLiveMoves
-	}
-	if c.Uploaded != "" || c.Copy.Kind == cluster.CopyImport || c.Copy.Kind == cluster.CopyEmpty {
-		return cluster.LevelImports
-	}
-	if c.Copy.InPlaceOf != "" {
-		return cluster.LevelDataOwners
-	}
-	return 0
-}
-
 func (c BeginCopy) apply(d *cluster.Draft) (Outcome, error) {
 	if c.Copy.ID == "" || d.State().CopyTarget(c.Copy.ID) != nil || (c.Copy.Kind == cluster.CopyService) != (c.Service != nil) {
 		return Outcome{}, cluster.Invalid("data_backup", "nothing was copied").Because("the copy is not valid")
@@ -330,8 +317,6 @@ type EndCopy struct {
 	// IfIncomplete leaves a copy alone once its target has all data.
 	IfIncomplete bool `cbor:",omitempty"`
 }
-
-func (c EndCopy) fieldLevel() int { return taskLevel(c.IfIncomplete) }
 
 func (c EndCopy) apply(d *cluster.Draft) (Outcome, error) {
 	s := d.State()

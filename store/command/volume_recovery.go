@@ -195,13 +195,6 @@ type AcceptVolumeLoss struct {
 	AnyNode bool `cbor:",omitempty"`
 }
 
-func (c AcceptVolumeLoss) fieldLevel() int {
-	if c.AnyNode {
-		return cluster.LevelOrigins
-	}
-	return 0
-}
-
 func (c AcceptVolumeLoss) apply(d *cluster.Draft) (Outcome, error) {
 	s := d.State()
 	app, err := liveApp(d, c.App)
