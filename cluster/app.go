@@ -48,6 +48,8 @@ type App struct {
 	// OwnTraffic has the rules that were set by command, without the password, while Traffic includes those of the
 	// current release's paas.toml. It is nil if the release has none; see State.CommandTraffic.
 	OwnTraffic *TrafficRules `json:"-" cbor:"own_traffic,omitempty"`
+	// VolumeResets has the last time at which each volume got older data without a user's request.
+	VolumeResets map[VolumeName]time.Time `json:"-" cbor:"volume_resets,omitempty"`
 	// Maintenance is nil unless the app is in maintenance mode. Its replicas keep running.
 	Maintenance *Maintenance `json:"maintenance,omitempty"`
 	// Service is nil unless the app is a database that paas sets up.

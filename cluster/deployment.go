@@ -31,6 +31,8 @@ type Deployment struct {
 	Push *RefMove `json:"push,omitempty"`
 	// Canary describes the result of its canary, or why a requested canary was skipped.
 	Canary string `json:"canary,omitempty"`
+	// TrafficChange describes how the app's traffic rules changed when it succeeded, or is "".
+	TrafficChange string `json:"-" cbor:"traffic_change,omitempty"`
 	// CommandAt is the start time of the release command, which runs only once; zero until then.
 	CommandAt time.Time `json:"command_at,omitzero"`
 	// DataAt is the time of its RestorePoint, or zero.

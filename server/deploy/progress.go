@@ -328,10 +328,13 @@ func (w *watcher) outcome(ctx context.Context, st *cluster.State, x *cluster.Dep
 
 // tellRules says which requests the app answers since x ended, if that changed with it.
 func (w *watcher) tellRules(st *cluster.State, x *cluster.Deployment) {
-	if x.Index == 0 {
+	if x.TrafficChange != "" {
+		w.r.Warn(x.TrafficChange)
+	}
+	if x.Index == 0 || st.Settings().FeatureLevel >= cluster.LevelStoredFacts {
 		return
 	}
-	for e := range st.EventsSince(x.Index - 1) {
+	for e := range st.EventsSince(x.Index - 1) { // during an upgrade, only the event has it
 		if e.App == x.App && e.Action == "traffic.set" && e.Target == x.Release.String() {
 			w.r.Warn(e.Text)
 		}

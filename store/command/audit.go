@@ -33,7 +33,9 @@ func (c Audit) apply(d *cluster.Draft) (Outcome, error) {
 	if c.Action == cluster.ActionBackupKeyRead {
 		putKeyStatus(d, cluster.KeyRead)
 	}
-	c.event(d, cluster.Event{Action: c.Action, App: c.App, Target: oneLine(c.Target), Text: c.Text, Args: c.Args})
+	e := cluster.Event{At: c.At, Action: c.Action, App: c.App, Target: oneLine(c.Target), Text: c.Text, Args: c.Args}
+	noteReset(d, &e)
+	c.event(d, e)
 	return Outcome{}, nil
 }
 

@@ -109,14 +109,14 @@ func checkManualScaling(app *cluster.App, t cluster.ProcessType, n int) error {
 }
 
 // adoptPolicies applies the policies of the release that now serves. A type with a volume keeps its one replica
-// regardless.
-func adoptPolicies(b By, d *cluster.Draft, app *cluster.App) {
+// regardless. It returns the result of adoptTraffic.
+func adoptPolicies(b By, d *cluster.Draft, app *cluster.App) (trafficChange string) {
 	s := d.State()
 	r, err := s.Release(app.Name, app.Current)
 	if err != nil {
-		return
+		return ""
 	}
-	adoptTraffic(b, d, r, app)
+	trafficChange = adoptTraffic(b, d, r, app)
 	for t, p := range r.Processes { // each type once: order does not matter
 		if p.Autoscale == nil || singleUser(s, app.Name, t, p.Autoscale.Max) != nil {
 			continue
@@ -126,4 +126,5 @@ func adoptPolicies(b By, d *cluster.Draft, app *cluster.App) {
 		policy := p.Autoscale.At(b.At)
 		app.Formation[t] = policy.Clamp(app.Scaled(t))
 	}
+	return trafficChange
 }

@@ -175,7 +175,10 @@ func settleRelease(b By, d *cluster.Draft, x *cluster.Deployment) {
 		app.Current = x.Release
 		recordRejection(s, &app, found.Current)
 		adoptJobs(b, s, &app, found.Current)
-		adoptPolicies(b, d, &app)
+		if change := adoptPolicies(b, d, &app); change != "" && s.Settings().FeatureLevel >= cluster.LevelStoredFacts {
+			x.TrafficChange = oneLine(change)
+			d.PutDeployment(*x)
+		}
 	} else if current, err := s.Release(x.App, app.Current); err == nil {
 		revertConfig(&app, current, x)
 	}

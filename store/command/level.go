@@ -133,6 +133,7 @@ func (c RaiseFeatureLevel) apply(d *cluster.Draft) (Outcome, error) {
 	if d.PutSettings(s); migrates {
 		assignIssuers(d)
 		migrateTasks(d)
+		migrateResets(d)
 		migrateOrigins(c.By, d)
 	}
 	c.event(d, cluster.Event{Action: "cluster.upgraded", Target: fmt.Sprint(c.Level), Text: fmt.Sprintf("all servers are upgraded: feature level %d", c.Level)})

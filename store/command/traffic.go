@@ -79,8 +79,9 @@ func (c SetTraffic) ownRules(s *cluster.State, app *cluster.App, was, now cluste
 }
 
 // adoptTraffic combines the rules of the release r that now serves with those that users have set by command. The draft must
-// still have the app's record from before that release. Sign-in stays on if it leaves the file.
-func adoptTraffic(b By, d *cluster.Draft, r *cluster.Release, app *cluster.App) {
+// still have the app's record from before that release. Sign-in stays on if it leaves the file. It returns a description
+// of the change, or "".
+func adoptTraffic(b By, d *cluster.Draft, r *cluster.Release, app *cluster.App) string {
 	s, file := d.State(), r.Processes[cluster.ProcessWeb].Traffic
 	was, own := *cmp.Or(app.Traffic, &cluster.TrafficRules{}), s.CommandTraffic(s.LookupApp(app.Name))
 	now := own.WithFile(file)
@@ -97,10 +98,12 @@ func adoptTraffic(b By, d *cluster.Draft, r *cluster.Release, app *cluster.App) 
 	if app.Traffic = nil; !now.Empty() {
 		app.Traffic = &now
 	}
-	if text := now.Since(was, describeFileRules(d, r)); text != "" {
+	text := now.Since(was, describeFileRules(d, r))
+	if text != "" {
 		b.event(d, cluster.Event{Action: "traffic.set", App: app.Name, Target: r.Version.String(), Text: text,
 			Before: was.String(), After: now.String()})
 	}
+	return text
 }
 
 // describeFileRules returns the words with which an event names the file that a release has its traffic rules from.

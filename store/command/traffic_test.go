@@ -1,13 +1,14 @@
 package command
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"paas/cluster"
-
 	"pgregory.net/rapid"
+
+	"paas/cluster"
 )
 
 func trafficRules() *cluster.TrafficRules {
@@ -110,6 +111,20 @@ func TestRulesOfAReleaseReplaceAllOthersBelowTheLevelOfOrigins(t *testing.T) {
 		want := strings.TrimSuffix("password for staging; "+step.want, "; ")
 		if got := r.app("blog").Traffic; got.String() != want || got.PasswordHash != own.PasswordHash || says != step.says {
 			t.Errorf("%s: %v, want %s\nthe event says %q, want %q", step.name, got, want, says, step.says)
+		}
+	}
+}
+
+func TestADeploymentRecordsItsChangeOfTheRules(t *testing.T) {
+	for want, r := range []*replica{withOlderApp(t), withApp(t)} {
+		file := cluster.TrafficRules{Allow: []string{"10.0.0.0/8"}}
+		r.release(1, &file)
+		r.release(2, &file)
+		changes := slices.DeleteFunc(slices.Collect(r.state.Deployments("blog")), func(x *cluster.Deployment) bool {
+			return x.TrafficChange == ""
+		})
+		if len(changes) != want {
+			t.Errorf("%d deployments have changed the rules, want %d", len(changes), want)
 		}
 	}
 }

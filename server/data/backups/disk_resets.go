@@ -14,28 +14,14 @@ import (
 // resetSearchTime is how long after the return of a node its volumes are compared with their backups.
 const resetSearchTime = time.Hour
 
-type volumeKey struct {
-	app  cluster.AppName
-	name cluster.VolumeName
-}
-
-// lastResets returns the times at which volumes got older data without a user's request.
-func lastResets(st *cluster.State) map[volumeKey]time.Time {
-	all := map[volumeKey]time.Time{}
-	for e := range st.EventsSince(0) {
-		if e.Action == "restore.refilled" || e.Action == "volume.reset" {
-			all[volumeKey{e.App, cluster.VolumeName(e.Target)}] = e.At
-		}
-	}
-	return all
-}
-
 // resetSamples returns the metric of the alert writes-lost.
 func resetSamples(st *cluster.State) (all []metric.SampleSet) {
-	for v, at := range lastResets(st) {
-		set := metric.SampleSet{Labels: []string{"app", string(v.app), "volume", string(v.name)}}
-		set.Add(metric.VolumeReset, float64(at.Unix()))
-		all = append(all, set)
+	for app, resets := range st.VolumeResets() {
+		for volume, at := range resets {
+			set := metric.SampleSet{Labels: []string{"app", string(app), "volume", string(volume)}}
+			set.Add(metric.VolumeReset, float64(at.Unix()))
+			all = append(all, set)
+		}
 	}
 	return all
 }
@@ -73,8 +59,8 @@ func (m *Manager) noteReset(ctx context.Context, st *cluster.State, v *cluster.V
 		return nil
 	}
 	for _, p := range slices.Backward(k.replicator.Summary().Fulls) {
-		if unseen.Contains(p.Time()) && lastResets(st)[volumeKey{v.App, v.Name}].Before(p.Time()) {
-			m.Audit(ctx, "volume.reset", v.App, v.Name,
+		if unseen.Contains(p.Time()) && st.VolumeResets()[v.App][v.Name].Before(p.Time()) {
+			m.Audit(ctx, cluster.ActionVolumeReset, v.App, v.Name,
 				"the disk of volume %s seems to have been reset to a snapshot from %s; for newer data, restore with --to %s",
 				v.Name, format.Second(time.Unix(unseen.From, 0)), p.Time().UTC().Format(time.RFC3339Nano))
 			break

@@ -192,7 +192,7 @@ func (m *Manager) refillVolume(ctx context.Context, lost *cluster.Volume, name c
 		return err
 	}
 	m.Log.Info("volume restored from its backup", "app", string(app.Name), "volume", string(lost.Name))
-	m.Audit(ctx, "restore.refilled", app.Name, lost.Name,
+	m.Audit(ctx, cluster.ActionVolumeRefilled, app.Name, lost.Name,
 		"volume %s was restored as of %s; if its former node returns, that node's data appears as volume %s", lost.Name,
 		backup.When(), name)
 	return nil
