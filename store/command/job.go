@@ -38,8 +38,7 @@ func (c StartRun) apply(d *cluster.Draft) (Outcome, error) {
 		if err := CheckOneOff(s, c.App); err != nil {
 			return Outcome{}, err
 		}
-		taken := slices.ContainsFunc(s.ActiveRuns(c.App, c.Type), func(a *cluster.Allocation) bool { return a.Slot == c.Number })
-		if taken || c.Type != cluster.ProcessRun || c.Number < 1 || c.Release != app.Current || !takesRun(s, at) {
+		if c.numberTaken(s) || c.Type != cluster.ProcessRun || c.Number < 1 || c.Release != app.Current || !takesRun(s, at) {
 			return Outcome{}, runOutdated()
 		}
 		c.event(d, cluster.Event{Action: "run.started", App: c.App, Target: placeRun(c.By, d, at, run),
@@ -58,6 +57,15 @@ func (c StartRun) apply(d *cluster.Draft) (Outcome, error) {
 	name := placeRun(c.By, d, at, run)
 	c.event(d, cluster.Event{Action: "job.started", App: c.App, Target: name, Text: name + " started manually"})
 	return Outcome{}, nil
+}
+
+// numberTaken reports whether another one-off command has c's number. Older servers ignore those that have ended.
+func (c StartRun) numberTaken(s *cluster.State) bool {
+	runs := slices.Collect(s.RunsOf(c.App))
+	if s.Settings().FeatureLevel < cluster.LevelRunNumbers {
+		runs = s.ActiveRuns(c.App, c.Type)
+	}
+	return slices.ContainsFunc(runs, func(a *cluster.Allocation) bool { return a.Type == c.Type && a.Slot == c.Number })
 }
 
 func runOutdated() error {

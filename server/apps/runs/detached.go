@@ -43,9 +43,9 @@ func (r *Runner) StartRun(ctx context.Context, name cluster.AppName, in api.Star
 
 // freeNumber returns a random number for a one-off command that no detached command of the app has.
 func freeNumber(st *cluster.State, app cluster.AppName) int {
-	active := st.ActiveRuns(app, cluster.ProcessRun)
+	runs := slices.Collect(st.RunsOf(app))
 	n := 1000 + rand.IntN(9000)
-	for slices.ContainsFunc(active, func(a *cluster.Allocation) bool { return a.Slot == n }) {
+	for slices.ContainsFunc(runs, func(a *cluster.Allocation) bool { return a.Slot == n }) {
 		n++
 	}
 	return n
