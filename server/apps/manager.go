@@ -7,6 +7,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/data/backups"
 	"paas/server/data/databases"
@@ -57,7 +58,7 @@ func (m *Manager) Part() control.Part {
 				backups: c.Backups, crashLogs: c.Fleet.CrashLogs(), errorShares: newErrorShares(c.Metrics),
 			}
 			s.Apps, s.AppLists = apps, &listService{appService: apps}
-			s.Processes = &processService{Plane: p, deployer: c.Deployer, fleet: c.Fleet}
+			s.Processes = &processService{Plane: p, deployer: c.Deployer, fleet: c.Fleet, scaling: wait.NewLock()}
 			s.Config, s.Traffic = &configService{p, c.Deployer}, &trafficService{p, c.Passwords, apps}
 			s.Caches = &cacheService{p, c.Node}
 		},

@@ -5,11 +5,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/scheduler"
 	"paas/server/control"
 	"paas/server/deploy"
@@ -23,7 +23,7 @@ type processService struct {
 	deployer *deploy.Deployer
 	fleet    *fleet.Fleet
 	// scaling makes reading quantities and writing new ones one step.
-	scaling sync.Mutex
+	scaling wait.Lock
 }
 
 // Processes implements api.ProcessService.
@@ -91,8 +91,10 @@ func (s *processService) list(st *cluster.State, app *cluster.App) *api.ProcessL
 
 // Scale implements api.ProcessService.
 func (s *processService) Scale(ctx context.Context, name cluster.AppName, in api.Scale) (*api.ProcessList, error) {
-	s.scaling.Lock()
-	defer s.scaling.Unlock()
+	if err := s.scaling.Acquire(ctx); err != nil {
+		return nil, err
+	}
+	defer s.scaling.Release()
 	st, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return nil, err

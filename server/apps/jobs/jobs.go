@@ -4,12 +4,12 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/metric"
+	"paas/internal/wait"
 	"paas/scheduler"
 	"paas/server/control"
 	"paas/server/deploy/releaseplan"
@@ -20,11 +20,13 @@ import (
 type Service struct {
 	*control.Plane
 	releaser Releaser
-	starting sync.Mutex // serializes the choice of a run's number and node
+	starting wait.Lock // serializes the choice of a run's number and node
 }
 
 // New returns a Service. It starts nothing.
-func New(p *control.Plane, r Releaser) *Service { return &Service{Plane: p, releaser: r} }
+func New(p *control.Plane, r Releaser) *Service {
+	return &Service{Plane: p, releaser: r, starting: wait.NewLock()}
+}
 
 // Part returns the API service and the metrics of jobs.
 func (s *Service) Part() control.Part {
@@ -121,8 +123,10 @@ func (s *Service) JobRuns(ctx context.Context, name cluster.AppName, t cluster.P
 }
 
 func (s *Service) RunJob(ctx context.Context, name cluster.AppName, t cluster.ProcessType) (*api.JobRun, error) {
-	s.starting.Lock()
-	defer s.starting.Unlock()
+	if err := s.starting.Acquire(ctx); err != nil {
+		return nil, err
+	}
+	defer s.starting.Release()
 	st, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return nil, err

@@ -16,10 +16,10 @@ import (
 // AddChunks is like Add for a full backup, but it stores only the chunks that the previous one lacks. Packs that exceed the
 // server's cache go directly to the Offsite place. It returns the size of the new files.
 func (s *Replicator) AddChunks(ctx context.Context, fill func(*chunk.Writer) (Piece, error)) (addedBytes int64, err error) {
-	if err := s.packing.acquire(ctx); err != nil {
+	if err := s.packing.Acquire(ctx); err != nil {
 		return 0, err
 	}
-	defer s.packing.release()
+	defer s.packing.Release()
 	var p Piece
 	sink := &packSink{Replicator: s, patience: maxUploadsWait}
 	config := chunk.Config{Keys: s.chunkKeys, Sink: sink.store, Source: s.readPack, Base: s.newestManifest(ctx, 0),

@@ -116,10 +116,10 @@ func (s *Replicator) missingOf(ctx context.Context, at place, fulls Pieces) (mis
 // copyTo copies a piece, unless the place has got it meanwhile.
 func (s *Replicator) copyTo(ctx context.Context, at place, p Piece) error {
 	if p.Kind != Log {
-		if err := at.copying.acquire(ctx); err != nil {
+		if err := at.copying.Acquire(ctx); err != nil {
 			return err
 		}
-		defer at.copying.release()
+		defer at.copying.Release()
 	}
 	if _, ok := s.has(at, p); ok {
 		return nil
@@ -171,7 +171,7 @@ func (k *placeState) failure() error {
 // Needs reports whether a Former place has the only copy of a part of a backup. known is false if it cannot be
 // listed, or a backup may still be writing to it.
 func (s *Replicator) Needs(ctx context.Context, name string) (needed, known bool) {
-	running := len(s.packing) > 0 // that backup has no manifest yet, and may need any pack
+	running := s.packing.Held() // that backup has no manifest yet, and may need any pack
 	used, err := s.usedPacks(ctx)
 	places := s.places()
 	i := slices.IndexFunc(places, func(at place) bool { return at.name == name })

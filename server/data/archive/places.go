@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 )
 
 // Location keeps copies of pieces. A read of a piece that it lacks returns fs.ErrNotExist, if it can tell.
@@ -52,9 +53,9 @@ type place struct {
 
 // placeState is the state of one place. Replicator.mu guards the fields after the locks.
 type placeState struct {
-	bit     placeSet // represents the place in the indexes
-	listing lock     // held while the place is listed
-	copying lock     // held while it gets a part of a full backup
+	bit     placeSet  // represents the place in the indexes
+	listing wait.Lock // held while the place is listed
+	copying wait.Lock // held while it gets a part of a full backup
 
 	listedAt time.Time // when the last successful listing began
 	stale    bool      // a read has failed since then, perhaps because the file is gone
@@ -68,20 +69,6 @@ type addition struct {
 	Piece
 	at time.Time
 }
-
-// lock is a mutex that a context can interrupt. Its capacity is 1.
-type lock chan struct{}
-
-func (l lock) acquire(ctx context.Context) error {
-	select {
-	case l <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-func (l lock) release() { <-l }
 
 // places returns all places, ordered by role and name, and forgets the state of those that are gone.
 func (s *Replicator) places() []place {
@@ -104,7 +91,7 @@ func (s *Replicator) places() []place {
 	for _, name := range slices.Sorted(maps.Keys(locations)) {
 		if s.states[name] == nil {
 			s.states[name] = &placeState{bit: ^used & (used + 1), // the lowest free bit
-				listing: make(lock, 1), copying: make(lock, 1), damaged: map[Piece]bool{}, failures: map[Kind]error{}}
+				listing: wait.NewLock(), copying: wait.NewLock(), damaged: map[Piece]bool{}, failures: map[Kind]error{}}
 			used |= s.states[name].bit
 		}
 		all = append(all, place{locations[name], name, s.roleOf(name, locations[name]), s.states[name]})
@@ -203,10 +190,10 @@ func (s *Replicator) Refresh(ctx context.Context) error {
 }
 
 func (s *Replicator) list(ctx context.Context, at place) error {
-	if err := at.listing.acquire(ctx); err != nil {
+	if err := at.listing.Acquire(ctx); err != nil {
 		return err
 	}
-	defer at.listing.release()
+	defer at.listing.Release()
 	began, due := time.Now(), false
 	if s.at(at, func() { due = at.stale || time.Since(at.listedAt) > listAgain }); !due {
 		return nil

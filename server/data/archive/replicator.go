@@ -10,6 +10,7 @@ import (
 	"filippo.io/age"
 
 	"paas/cluster"
+	"paas/internal/wait"
 	"paas/server/data/archive/chunk"
 )
 
@@ -34,7 +35,7 @@ type Replicator struct {
 	key       *age.X25519Identity
 	chunkKeys *chunk.Keys
 	// packing is held while a backup writes packs, and while Sweep deletes them.
-	packing lock
+	packing wait.Lock
 	unused  map[Piece]time.Time // since when no manifest has named a pack; guarded by packing
 
 	mu           sync.Mutex
@@ -58,7 +59,7 @@ func NewReplicator(c Config) (*Replicator, error) {
 		}
 	}
 	chunkKeys, err := chunk.NewKeys(key.String(), string(c.ID))
-	return &Replicator{config: c, key: key, chunkKeys: chunkKeys, packing: make(lock, 1), states: map[string]*placeState{},
+	return &Replicator{config: c, key: key, chunkKeys: chunkKeys, packing: wait.NewLock(), states: map[string]*placeState{},
 		outlines: map[Piece]*outline{}, suspects: suspects}, err
 }
 

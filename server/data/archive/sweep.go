@@ -69,12 +69,10 @@ func (s *Replicator) Sweep(ctx context.Context, patience time.Duration) error {
 	if _, err := s.usedPacks(ctx); err != nil { // it reads the manifests before a backup has to wait
 		return err
 	}
-	select {
-	case s.packing <- struct{}{}:
-		defer s.packing.release()
-	default:
+	if !s.packing.TryAcquire() {
 		return nil
 	}
+	defer s.packing.Release()
 	due, err := s.sweepable(ctx, listDelay+patience)
 	for began := time.Now(); err == nil && len(due) > 0 && time.Since(began) < sweepTime; due = due[1:] {
 		err = s.Remove(ctx, due[:1])
