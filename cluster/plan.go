@@ -34,6 +34,8 @@ type Unplaced struct {
 	Type    ProcessType `json:"type"`
 	Slot    int         `json:"slot"`
 	Reasons []string    `json:"reasons"` // "node-1 (zone a): 128 MiB free, needs 256 MiB"
+	// Summary is Reasons without the nodes that are down, and with one line for the zone rule.
+	Summary []string `json:"-" cbor:"-"`
 }
 
 // Plan is what the scheduler wants changed. It is data: the store commits it as

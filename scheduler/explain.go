@@ -68,13 +68,40 @@ func (w *world) explainPinned(d demand, s *spread) []string {
 	return sum.text(d)
 }
 
+// summarize returns Unplaced.Summary for the reasons that explain has just given.
+func (w *world) summarize(g *group, reasons []string) (summary []string) {
+	if len(w.hosts) == 0 || len(w.hosts) > maxReasons {
+		return reasons
+	}
+	uneven := false
+	for i := range w.hosts {
+		switch refusalKind(&w.hosts[i], g.demand, w.spreadFor(g)) {
+		case refusedDown:
+		case refusedByZone:
+			uneven = true
+		default:
+			summary = append(summary, explainHosts(w.hosts[i:i+1], g.demand, nil)...)
+		}
+	}
+	slices.SortFunc(summary, cluster.CompareNames)
+	if uneven {
+		summary = append(summary, "the other nodes would make the zones uneven")
+	}
+	return summary
+}
+
+const (
+	refusedDown   = "down"
+	refusedByZone = "excluded by zone spreading"
+)
+
 // refusalKind names the filter or the rule that keeps d off h, or returns "". s may be nil.
 func refusalKind(h *host, d demand, s *spread) string {
 	if f := refused(h, d); f != nil {
 		return f.name
 	}
 	if s != nil && s.refuses(h.node.Zone, s.least()) {
-		return "excluded by zone spreading"
+		return refusedByZone
 	}
 	return ""
 }

@@ -20,7 +20,7 @@ var filters = []filter{
 	{"without its volume", func(h *host, d demand) bool { return d.pin == "" || d.pin == h.node.ID }, func(_ *host, d demand) string { return d.pinned }},
 	{"without apps", func(h *host, _ demand) bool { return h.node.Apps }, says("runs no apps")},
 	{"reserved for builds", admitsReserved, says("is reserved for builds")},
-	{"down", func(h *host, _ demand) bool { return h.node.State == cluster.NodeUp }, says("down")},
+	{refusedDown, func(h *host, _ demand) bool { return h.node.State == cluster.NodeUp }, says("down")},
 	{"cordoned", func(h *host, _ demand) bool { return !h.node.Cordoned }, says("cordoned")},
 	{"draining", func(h *host, _ demand) bool { return !h.node.Draining }, says("draining")},
 	{"too old for jobs", func(h *host, d demand) bool { return h.node.FeatureLevel >= d.level }, says("must be upgraded to run jobs")},

@@ -26,7 +26,7 @@ func (p *pass) placeNeeds() {
 	slices.SortStableFunc(p.needs, func(a, b need) int {
 		return cmp.Or(compareBool(b.ceded(), a.ceded()), compareBool(a.cover != nil, b.cover != nil), a.since.Compare(b.since))
 	})
-	stuck := map[*group][]string{}
+	stuck, summaries := map[*group][]string{}, map[*group][]string{}
 	for i := range p.needs {
 		n := &p.needs[i]
 		p.followPins(n.group)
@@ -37,7 +37,7 @@ func (p *pass) placeNeeds() {
 				host = best
 			} else {
 				reasons = p.world.explain(n.group)
-				stuck[n.group] = reasons
+				stuck[n.group], summaries[n.group] = reasons, p.world.summarize(n.group, reasons)
 			}
 		}
 		if host >= 0 {
@@ -51,7 +51,7 @@ func (p *pass) placeNeeds() {
 			p.stopSuperseded(n.group)
 		}
 		p.plan.Unplaced = append(p.plan.Unplaced, cluster.Unplaced{
-			App: n.app, Type: n.group.typ, Slot: n.slot, Reasons: reasons,
+			App: n.app, Type: n.group.typ, Slot: n.slot, Reasons: reasons, Summary: summaries[n.group],
 		})
 	}
 }

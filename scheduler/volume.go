@@ -89,7 +89,8 @@ func (p *pass) makeWay(g *group) {
 func (p *pass) waitForPredecessor(v *appView, g *group, slot int) {
 	p.markVolatile()
 	if reasons := p.world.explain(g); len(reasons) > 0 {
-		p.plan.Unplaced = append(p.plan.Unplaced, cluster.Unplaced{App: v.app.Name, Type: g.typ, Slot: slot, Reasons: reasons})
+		p.plan.Unplaced = append(p.plan.Unplaced, cluster.Unplaced{App: v.app.Name, Type: g.typ, Slot: slot, Reasons: reasons,
+			Summary: p.world.summarize(g, reasons)})
 	}
 }
 

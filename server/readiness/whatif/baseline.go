@@ -76,7 +76,7 @@ func newBaseline(in Input, added map[cluster.NodeID]bool) *baseline {
 func reasonsOf(plan cluster.Plan) map[process][]string {
 	all := map[process][]string{}
 	for _, u := range plan.Unplaced {
-		all[process{u.App, u.Type}] = u.Reasons
+		all[process{u.App, u.Type}] = u.Summary
 	}
 	return all
 }

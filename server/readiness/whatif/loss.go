@@ -143,15 +143,8 @@ func (l *loss) judgeProcess(p process, placed []int, reasons []string) {
 	}
 }
 
-// noNode shortens the scheduler's reasons to the nodes that could have taken a replica.
-func noNode(reasons []string) string {
-	reasons = slices.DeleteFunc(slices.Clone(reasons), func(r string) bool { return strings.HasSuffix(r, ": down") })
-	byZone := func(r string) bool { return strings.Contains(r, "the next replica goes to zone") }
-	if slices.ContainsFunc(reasons, byZone) {
-		reasons = append(slices.DeleteFunc(reasons, byZone), "the other nodes would make the zones uneven")
-	}
-	return cmp.Or(strings.Join(reasons, "; "), "no node is left")
-}
+// noNode explains why no node takes a replica, given its Unplaced.Summary.
+func noNode(summary []string) string { return cmp.Or(strings.Join(summary, "; "), "no node is left") }
 
 func (b *baseline) servesWeb(app *cluster.App) bool {
 	return len(b.slots[process{app.Name, cluster.ProcessWeb}]) > 0 || app.Asleep()

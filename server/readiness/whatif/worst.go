@@ -78,7 +78,8 @@ func (b *baseline) group(kind cluster.LossKind) map[string]*candidate {
 // hostsUnplaced reports whether n has a replica of a process type that already lacks some.
 func (b *baseline) hostsUnplaced(n *cluster.Node) bool {
 	return len(b.unplaced) > 0 && slices.ContainsFunc(b.st.AllocationsOn(n.ID), func(a *cluster.Allocation) bool {
-		return b.unplaced[process{a.App, a.Type}] != nil
+		_, lacks := b.unplaced[process{a.App, a.Type}]
+		return lacks
 	})
 }
 
