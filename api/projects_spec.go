@@ -301,6 +301,7 @@ type PlanNote struct {
 	Line    int    `json:"line,omitempty"`
 	Text    string `json:"text"`
 	Hint    string `json:"hint,omitempty"`
+	Unset   string `json:"unset,omitempty" doc:"The variable whose missing value causes the refusal"`
 }
 
 // PlanVerdict is the scheduler's result for the planned state.

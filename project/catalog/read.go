@@ -204,7 +204,7 @@ func check(ctx context.Context, t *api.Template) (reason string) {
 		return err.Error()
 	}
 	for _, n := range file.Refusals {
-		if !file.NeedsVariable(n) {
+		if n.Unset == "" {
 			return strings.Join(slices.DeleteFunc([]string{n.Service, n.Key, n.Text}, func(s string) bool { return s == "" }), ": ")
 		}
 	}

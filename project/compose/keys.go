@@ -114,7 +114,11 @@ func (s *service) checkPlaceholders(key, text string) {
 		v, known := s.variables[name]
 		switch n := s.unsetNote(name); {
 		case v.Kind == api.VariableUnset:
-			s.refuse(key+":"+name, n.Hint, "%s", n.Text)
+			if !s.skipped {
+				refusal := s.remark(key+":"+name, n.Hint, n.Text)
+				refusal.Unset = name
+				s.Refusals = append(s.Refusals, refusal)
+			}
 		case known:
 			s.refuse(key+":"+name, "set it in .env", "%s is generated, so only environment, commands and configs can use it", name)
 		}

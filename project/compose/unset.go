@@ -64,7 +64,7 @@ func (l *loader) emptied(text string) string {
 
 // unsetNote returns the refusal of a variable without a value.
 func (l *loader) unsetNote(name string) api.PlanNote {
-	n := api.PlanNote{Text: api.UnsetVariable(name), Hint: "set it in .env or the environment"}
+	n := api.PlanNote{Unset: name, Text: api.UnsetVariable(name), Hint: "set it in .env or the environment"}
 	if l.isolated && l.CommandLine != "" {
 		n.Hint = "set it in a file for --env-file"
 	}
@@ -91,20 +91,15 @@ func (l *loader) optionHint(action, flag string) string {
 	return fmt.Sprintf("%s: %s %s", action, cmp.Or(l.CommandLine, "paas plan"), flag)
 }
 
+// releasedUnsetRE matches the refusal of a released server, which does not send PlanNote.Unset.
+var releasedUnsetRE = cluster.Pattern(`^variable (\S+) is not set$`)
+
 // refusedVariable returns the unset variable that a refusal is about, or "".
 func (l *loader) refusedVariable(n api.PlanNote) string {
-	for word := range strings.FieldsSeq(n.Text) {
-		if n.Text == api.UnsetVariable(word) {
-			return word
-		}
+	if m := releasedUnsetRE().FindStringSubmatch(n.Text); n.Unset == "" && m != nil {
+		return m[1]
 	}
-	return ""
-}
-
-// NeedsVariable reports whether a refusal of the translation ends when the user sets a variable.
-func (r *Result) NeedsVariable(n api.PlanNote) bool {
-	n.Text, _, _ = strings.Cut(n.Text, ":") // the file's own message may follow
-	return r.loader.refusedVariable(n) != ""
+	return n.Unset
 }
 
 // Optional returns the project's unset variables if Options.AllowUnset addresses all of refusals, and otherwise nil.

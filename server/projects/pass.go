@@ -170,6 +170,9 @@ func (p *pass) try(s *service, key string, step func(*service) error) {
 		if keyed, ok := errors.AsType[keyError](err); ok {
 			note.Key = keyed.key
 		}
+		if unset, ok := errors.AsType[unsetError](err); ok {
+			note.Unset = unset.name
+		}
 		if e, ok := errors.AsType[*cluster.Error](err); ok {
 			note.Hint = e.Hint
 		}

@@ -103,8 +103,9 @@ func (s *service) expand(text string, values map[string]cluster.Redacted, curren
 		if s.Variables[name].Optional {
 			continue
 		}
-		return "", cluster.Invalid("variable_unset", "%s", api.UnsetVariable(name)).
+		err := cluster.Invalid("variable_unset", "%s", api.UnsetVariable(name)).
 			WithHint(fmt.Sprintf("set it in .env or the environment, or give it a default: ${%s:-VALUE}", name))
+		return "", unsetError{err, name}
 	}
 	return cluster.Redacted(cluster.ExpandReferences(text, values)), nil
 }
@@ -132,3 +133,11 @@ func (p *pass) sharedValue(name string) (cluster.Redacted, error) {
 	values, err := p.Unseal(project.Name.Key(), project.Config)
 	return values[name], err
 }
+
+// unsetError is an error about a variable without a value.
+type unsetError struct {
+	error
+	name string
+}
+
+func (e unsetError) Unwrap() error { return e.error }

@@ -19,8 +19,9 @@ var (
 
 // messageReaders has the files that may search such a field, with the reason.
 var messageReaders = map[string]string{
-	"api/lists.go":          "it recognizes the response of a released server",
-	"cluster/event_args.go": "it reads the events of released versions",
+	"api/lists.go":             "it recognizes the response of a released server",
+	"project/compose/unset.go": "it recognizes the response of a released server",
+	"cluster/event_args.go":    "it reads the events of released versions",
 
 	"api/rest/problem.go":               "the messages are those of a library",
 	"cli/observe/logs_search.go":        "it searches an app's output",
