@@ -112,7 +112,7 @@ func (c *Checker) explainStart(ctx context.Context, cause error) []mesh.HostChec
 	case strings.Contains(reason, "no space left"):
 		hint = "free disk space on the host; see what Docker uses: docker system df"
 	}
-	return []mesh.HostCheck{failed("containers", hint, "containers do not start: %s", reason)}
+	return []mesh.HostCheck{failed("containers", hint, "containers do not start", "%s", reason)}
 }
 
 // judgeMTU compares the MTUs of apps and builds with that of the uplink. Larger packets get through only if every
@@ -157,6 +157,8 @@ func warning(check, hint, text string, args ...any) mesh.HostCheck {
 	return mesh.HostCheck{Check: check, State: mesh.CheckWarning, Text: fmt.Sprintf(text, args...), Hint: hint}
 }
 
-func failed(check, hint, text string, args ...any) mesh.HostCheck {
-	return mesh.HostCheck{Check: check, State: mesh.CheckFailed, Text: fmt.Sprintf(text, args...), Hint: hint}
+func failed(check, hint, problem, why string, args ...any) mesh.HostCheck {
+	reason := fmt.Sprintf(why, args...)
+	return mesh.HostCheck{Check: check, State: mesh.CheckFailed, Text: problem + ": " + reason, Hint: hint,
+		Problem: problem, Reason: reason}
 }

@@ -48,7 +48,7 @@ func checkRouting(ctx context.Context, container net.Addr) mesh.HostCheck {
 		return failed("routing", "check that no VPN routes that address, and allow the traffic in the host's firewall; with iptables:\n"+
 			"  sudo iptables -I OUTPUT -o "+hostfirewall.Bridges+" -j ACCEPT\n"+
 			"  sudo iptables -I INPUT -i "+hostfirewall.Bridges+" -j ACCEPT",
-			"the host cannot reach its container at %s, so no app can become healthy: %v", container, rest.RootCause(err))
+			fmt.Sprintf("the host cannot reach its container at %s, so no app can become healthy", container), "%v", rest.RootCause(err))
 	}
 	_ = conn.Close() // nothing was sent
 	return passed("routing", "the host reaches containers")
@@ -59,7 +59,7 @@ func checkRouting(ctx context.Context, container net.Addr) mesh.HostCheck {
 func (c *Checker) checkLinks(ctx context.Context, probe engine.Probe) mesh.HostCheck {
 	if err := c.config.OpenGateway(ctx); err != nil {
 		return failed("links", "load the kernel's modules on the host: sudo modprobe -a nf_tables nft_redir nft_chain_nat",
-			"links to apps and databases do not work: %v", err)
+			"links to apps and databases do not work", "%v", err)
 	}
 	for _, protocol := range []string{"tcp", "udp"} {
 		err := inNetworkOf(probe.PID, func() error {
@@ -70,7 +70,7 @@ func (c *Checker) checkLinks(ctx context.Context, probe engine.Probe) mesh.HostC
 		})
 		if err != nil {
 			return failed("links", c.config.Firewall(ctx).Advice(),
-				"a firewall blocks links to apps and databases: containers cannot reach the host over %s (%v)",
+				"a firewall blocks links to apps and databases", "containers cannot reach the host over %s (%v)",
 				strings.ToUpper(protocol), rest.RootCause(err))
 		}
 	}

@@ -23,6 +23,9 @@ type HostCheck struct {
 	State string `json:"state" doc:"ok, warning or broken"`
 	Text  string `json:"text"`
 	Hint  string `json:"hint,omitempty" doc:"What to change on the host"`
+	// Problem and Reason are the parts of Text if the check has failed. Older nodes do not set them.
+	Problem string `json:"problem,omitempty"`
+	Reason  string `json:"reason,omitempty"`
 }
 
 // HostChecker may be implemented in addition to NodeCalls.

@@ -114,7 +114,7 @@ func summarizeNode(name string, checks []mesh.HostCheck) (out []display.Finding)
 			continue
 		}
 		c.Text = "node " + name + ": " + c.Text
-		out = append(out, display.Finding(c))
+		out = append(out, display.Finding{Check: c.Check, State: c.State, Text: c.Text, Hint: c.Hint})
 	}
 	if passed == nil {
 		return out

@@ -69,13 +69,13 @@ func (m *mover) copyVolume(ctx context.Context, v importer.Volume, p *api.Projec
 	return nil
 }
 
-// warnings returns a function that prints the warnings of an operation, and where it has kept the old data.
+// warnings returns a function that prints the warnings of an operation, and its result, which names the old data.
 func (m *mover) warnings(service string) func(api.Progress) {
 	return func(p api.Progress) {
 		if p.Kind == api.ProgressWarning {
 			m.progress(service, "warning: %s", p.Text)
-		} else if _, kept, found := strings.Cut(p.Text, "; "); p.Kind == api.ProgressDone && found {
-			m.progress(service, "%s", kept)
+		} else if p.Kind == api.ProgressDone && p.Text != "" {
+			m.progress(service, "%s", p.Text)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func (v *verification) run(ctx context.Context) (failure *cluster.Error) {
 		if c.State == mesh.CheckFailed {
 			fail(c.Check, hostError(c))
 		} else {
-			v.report(display.Finding(c))
+			v.report(display.Finding{Check: c.Check, State: c.State, Text: c.Text, Hint: c.Hint})
 		}
 	}
 	if !v.request.Checks(service.CheckPorts) {
@@ -71,12 +71,12 @@ func (v *verification) run(ctx context.Context) (failure *cluster.Error) {
 }
 
 func hostError(c mesh.HostCheck) *cluster.Error {
-	message, reason, _ := strings.Cut(c.Text, ": ")
+	message := cmp.Or(c.Problem, c.Text)
 	e := cluster.Conflict("firewall", "%s", message)
 	if c.Check == "containers" {
 		e = cluster.Conflict("docker", "%s", message)
 	}
-	return e.Because("%s", reason).WithHint(c.Hint)
+	return e.Because("%s", c.Reason).WithHint(c.Hint)
 }
 
 func (v *verification) report(f display.Finding) {
