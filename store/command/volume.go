@@ -202,7 +202,7 @@ func checkNoGuests(s *cluster.State, app cluster.AppName) error {
 		if i := slices.IndexFunc(v.Shared, func(a cluster.Attachment) bool { return a.Guest != "" }); i >= 0 {
 			return cluster.Conflict("volume_used", "app %s was not destroyed", app).
 				Because("app %s mounts its volume %s", v.Shared[i].Guest, v.Name).
-				WithHint("destroy that app first, or detach the volume: " + cluster.DetachAdvice(app, v.Name))
+				WithFix("destroy that app first, or detach the volume", "%s", cluster.DetachAdvice(app, v.Name))
 		}
 	}
 	return nil

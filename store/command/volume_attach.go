@@ -159,11 +159,11 @@ func (c AttachVolume) checkSharing(s *cluster.State, app *cluster.App, v *cluste
 	}
 	sharable := app.Service == nil && (app.Project != nil || v.PathFor(c.Process) == "")
 	if first := v.FirstAttachment(); v.Attached() && (!c.Share || !sharable) {
-		hint := fmt.Sprintf("detach it first: paas volumes detach %s -a %s", v.Name, c.App)
+		fixes := cluster.Fixes{cluster.NewFix("detach it first", "paas volumes detach %s -a %s", v.Name, c.App)}
 		if sharable && v.PathFor(c.Process) == "" && c.Guest == "" {
-			hint += fmt.Sprintf("\nor share it: paas volumes attach %s %s --process %s -a %s", v.Name, c.Path, c.Process, c.App)
+			fixes = fixes.Or(cluster.NewFix("share it", "paas volumes attach %s %s --process %s -a %s", v.Name, c.Path, c.Process, c.App))
 		}
-		return c.refusal().Because("it is attached to %s at %s", first, first.Path).WithHint(hint)
+		return c.refusal().Because("it is attached to %s at %s", first, first.Path).WithFixes(fixes...)
 	}
 	for other := range s.VolumesOf(c.App) {
 		if other.Copy.Replaces() == v.ID {

@@ -36,7 +36,7 @@ func (c BeginVolume) apply(d *cluster.Draft) (Outcome, error) {
 	if _, err := d.State().Volume(c.App, c.Name); err == nil {
 		return Outcome{}, cluster.Conflict("volume_exists", "nothing was copied").
 			Because("app %s already has a volume %s, and a copy never overwrites data", c.App, c.Name).
-			WithHint(fmt.Sprintf("choose another name, or destroy that volume: paas volumes destroy %s -a %s", c.Name, c.App))
+			WithFix("choose another name, or destroy that volume", "paas volumes destroy %s -a %s", c.Name, c.App)
 	}
 	if _, err := CreateVolume(c).apply(d); err != nil {
 		return Outcome{}, err
@@ -184,7 +184,8 @@ func checkCopySource(s *cluster.State, source *cluster.Volume) error {
 	for v := range s.VolumesOf(source.App) {
 		if v.Copy != nil && (v.ID == source.ID || v.Copy.Replaces() == source.ID) {
 			return cluster.Conflict("volume_used", "nothing was copied").Because("%s is in progress", v.Operation()).
-				WithHint(fmt.Sprintf("wait for it; see: paas volumes -a %s\nor roll it back: %s", v.App, v.CancelAdvice()))
+				WithFixes(cluster.Details("wait for it", "paas volumes -a %s", v.App),
+					cluster.NewFix("or roll it back", "%s", v.CancelAdvice()))
 		}
 	}
 	return nil
@@ -194,7 +195,7 @@ func checkCopySource(s *cluster.State, source *cluster.Volume) error {
 func unfinishedTarget(s *cluster.State, id cluster.CopyID) (*cluster.Volume, error) {
 	v := s.CopyTarget(id)
 	if v == nil || !v.Incomplete {
-		return nil, cluster.Conflict("volume_used", "the copy is no longer in progress").WithHint("see: paas events")
+		return nil, cluster.Conflict("volume_used", "the copy is no longer in progress").WithDetails("", "paas events")
 	}
 	return v, s.CopyObstacle(v)
 }
@@ -216,7 +217,7 @@ func (c AttemptCopy) apply(d *cluster.Draft) (Outcome, error) {
 	if found.Copy.Attempts >= cluster.MaxCopyAttempts {
 		return Outcome{}, cluster.Conflict("data_backup", "%s was rolled back", found.Operation()).
 			Because("it was interrupted %d times", found.Copy.Attempts).
-			WithHint("check the nodes, and run the command again: paas nodes")
+			WithFix("check the nodes, and run the command again", "paas nodes")
 	}
 	for _, target := range d.State().CopyTargets(c.ID) {
 		v, next := *target, *target.Copy

@@ -61,12 +61,12 @@ func checkNoOtherWriter(s *cluster.State, v *cluster.Volume, to *cluster.Node) e
 	if err != nil || to.Succeeds(from) {
 		return err
 	}
-	hint := fmt.Sprintf("stop it first: paas ps stop %s -a %s", a.Type, a.App)
+	fix := cluster.NewFix("stop it first", "paas ps stop %s -a %s", a.Type, a.App)
 	if from.State == cluster.NodeDown {
-		hint = fmt.Sprintf("start that node, or remove it: paas nodes remove %s --force", from.ID)
+		fix = cluster.NewFix("start that node, or remove it", "paas nodes remove %s --force", from.ID)
 	}
 	return cluster.Conflict("volume_used", "volume %s was not adopted", v.Name).
-		Because("%s on node %s may be writing to another copy of it", a.Instance(), from.Name).WithHint(hint)
+		Because("%s on node %s may be writing to another copy of it", a.Instance(), from.Name).WithFixes(fix)
 }
 
 // dropHolders removes the allocations that have v mounted. An agent stops containers that are not assigned to it.

@@ -55,7 +55,8 @@ func historyOf(st *cluster.State, app cluster.AppName) history {
 
 // choose returns the release to return to, and the change before which the data is taken. Both arguments may be 0.
 func (h history) choose(to, before cluster.ReleaseVersion) (cluster.ReleaseVersion, change, error) {
-	e := refused().WithHint(fmt.Sprintf("see: paas releases -a %s\nor roll back only the code: paas rollback -a %[1]s", h.app))
+	e := refused().WithFixes(cluster.Details("", "paas releases -a %s", h.app),
+		cluster.NewFix("or roll back only the code", "paas rollback -a %s", h.app))
 	if to == 0 && before == 0 {
 		latest, found := h.latest()
 		if !found {
@@ -63,12 +64,13 @@ func (h history) choose(to, before cluster.ReleaseVersion) (cluster.ReleaseVersi
 		}
 		if to = latest.From; latest.SwapsData {
 			return 0, change{}, e.Because("%s has already rolled back the data, and an undo needs a version", latest.Release).
-				WithHint("to undo it: " + api.DataRollback{To: to, Before: latest.Release}.Command(h.app))
+				WithFix("to undo it", "%s", api.DataRollback{To: to, Before: latest.Release}.Command(h.app))
 		}
 		if n := len(h.unmarked); !latest.DataAt.IsZero() && n > 0 && h.unmarked[n-1].Release > latest.Release {
 			return 0, change{}, e.Because("the latest new code, %s, has no restore point", h.unmarked[n-1].Release).
-				WithHint(fmt.Sprintf("roll back only the code: paas rollback -a %s\nor return to the older data from before %s: %s",
-					h.app, latest.Release, api.DataRollback{To: to, Before: latest.Release}.Command(h.app)))
+				WithFixes(cluster.NewFix("roll back only the code", "paas rollback -a %s", h.app),
+					cluster.NewFix(fmt.Sprintf("or return to the older data from before %s", latest.Release),
+						"%s", api.DataRollback{To: to, Before: latest.Release}.Command(h.app)))
 		}
 		before = h.lastWorking(to)
 	}

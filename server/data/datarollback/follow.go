@@ -17,7 +17,7 @@ func (m *Manager) begin(ctx context.Context, name cluster.AppName, id string, in
 	if in.To = p.begin.To; in.IfPlan != p.id(m.Store.State()) { // planning takes time
 		return cluster.Conflict("plan_stale", "nothing was rolled back").
 			Because("the preview was not confirmed, or the app or its databases and volumes have changed since").
-			WithHint("review it again: " + in.Command(name))
+			WithFix("review it again", "%s", in.Command(name))
 	}
 	leave, err := m.config.Deployer.TryTurn(name, "a rollback with data", cluster.Conflict("deploy_active", "nothing was rolled back"))
 	if err != nil {
@@ -38,7 +38,7 @@ func (m *Manager) follow(ctx context.Context, report *control.Report, name clust
 		app := st.LookupApp(st.CurrentName(name))
 		if app == nil || app.DataRollback == nil || app.DataRollback.ID != id {
 			return true, cluster.Conflict("data_rollback", "the result of the rollback is no longer recorded").
-				WithHint("see: paas events -a " + string(name))
+				WithDetails("", "paas events -a %s", name)
 		}
 		r := app.DataRollback
 		if !r.Active() {
@@ -87,13 +87,13 @@ func (m *Manager) reportResult(st *cluster.State, report *control.Report, app *c
 	x, unswapped := st.Deployment(r.Deployment)
 	switch {
 	case unswapped != nil:
-		return refused().Because("%s", r.Failure).WithHint("see: paas events -a " + string(app.Name))
+		return refused().Because("%s", r.Failure).WithDetails("", "paas events -a %s", app.Name)
 	case r.Reverted:
 		return cluster.Errorf(cluster.KindRolloutFailed, "data_rollback", "the rollback was reverted: %s is back on the replaced code and data", app.Name).
-			Because("%s", r.Failure).WithHint("see: paas logs -a " + string(app.Name))
+			Because("%s", r.Failure).WithDetails("", "paas logs -a %s", app.Name)
 	case r.Failure != "":
 		return cluster.Errorf(cluster.KindRolloutFailed, "data_rollback", "code and data were rolled back, but %s is not healthy", app.Name).
-			Because("%s", r.Failure).WithHint("to undo that: " + api.DataRollback{To: x.From, Before: x.Release}.Command(app.Name))
+			Because("%s", r.Failure).WithFix("to undo that", "%s", api.DataRollback{To: x.From, Before: x.Release}.Command(app.Name))
 	}
 	report.Done(x.Release.String()+" is live", &api.DeployResult{App: app.Name, Release: x.Release, Deployment: x.ID, URL: m.AppURL(st, app.Name)})
 	return nil

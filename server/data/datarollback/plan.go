@@ -84,13 +84,13 @@ func (p *plan) checkApp() error {
 	switch name := p.app.Name; {
 	case p.app.Service != nil:
 		return refused().Because("%s is a database", name).
-			WithHint(fmt.Sprintf("name an app that uses it, or restore it alone: paas databases restore %s --in-place --to 10m", name))
+			WithFix("name an app that uses it, or restore it alone", "paas databases restore %s --in-place --to 10m", name)
 	case p.st.Temporary(p.app):
 		return refused().Because("%s is temporary, so its databases have no backups", name).
-			WithHint("roll back only the code: paas rollback -a " + string(name))
+			WithFix("roll back only the code", "paas rollback -a %s", name)
 	case p.st.ActiveDeployment(name) != nil || p.app.DataRollback.Active():
 		return cluster.Conflict("deploy_active", "app %s is being deployed or rolled back", name).
-			WithHint("wait for that, or cancel it; see: paas deployments -a " + string(name))
+			WithDetails("wait for that, or cancel it", "paas deployments -a %s", name)
 	}
 	return nil
 }
@@ -134,7 +134,7 @@ func (p *plan) planCode(ctx context.Context, in api.DataRollback) (err error) {
 	}
 	if len(code.Moves) > 0 {
 		return refused().Because("%s", api.ToConfirm(code.Effects, code.Moves)).
-			WithHint(fmt.Sprintf("confirm that in a rollback of the code first: paas rollback %s -a %s", to, name))
+			WithFix("confirm that in a rollback of the code first", "paas rollback %s -a %s", to, name)
 	}
 	for _, k := range code.Kept {
 		p.begin.Keep = append(p.begin.Keep, k.Name)

@@ -86,7 +86,7 @@ func (p *plan) planVolumes(ctx context.Context, in api.DataRollback) error {
 	for _, name := range in.Volumes {
 		if !slices.ContainsFunc(p.preview.Data.Volumes, func(v api.VolumeRollback) bool { return v.Name == name && v.Stays == "" }) {
 			return refused().Because("%s has no restore point of a volume %.90q", p.change.Release, name).
-				WithHint("restore a volume alone; see its backups: paas volumes backups -a " + string(p.app.Name))
+				WithFix("restore a volume alone; see its backups", "paas volumes backups -a %s", p.app.Name)
 		}
 	}
 	return nil

@@ -2,7 +2,6 @@ package volumes
 
 import (
 	"context"
-	"fmt"
 
 	"paas/api"
 	"paas/cluster"
@@ -30,16 +29,16 @@ func (s *volumeService) AcceptVolumeLoss(
 	}
 	if in.Confirm != name {
 		return nil, cluster.Invalid("confirm", "volume %s was not replaced", v.Name).Because("the confirmation does not match its name").
-			WithHint(fmt.Sprintf("repeat the name: %s --confirm %s", cluster.AcceptLossAdvice(app, string(name)), name))
+			WithFix("repeat the name", "%s --confirm %s", cluster.AcceptLossAdvice(app, string(name)), name)
 	}
 	refused := cluster.Conflict("volume_used", "volume %s was not replaced", v.Name)
 	switch info := s.info(st, v); {
 	case info.NodeDown:
 		return nil, refused.Because("its node %s is down and may still have the data", info.NodeName).
-			WithHint(fmt.Sprintf("start that node, or remove it: paas nodes remove %s --force", v.Node))
+			WithFix("start that node, or remove it", "paas nodes remove %s --force", v.Node)
 	case !info.Missing && !info.NodeGone:
 		return nil, refused.Because("no node reports that its data is missing").
-			WithHint(fmt.Sprintf("see: paas volumes info %s -a %s", v.Name, app))
+			WithDetails("", "paas volumes info %s -a %s", v.Name, app)
 	}
 	return s.change(ctx, app, v.Name, command.AcceptVolumeLoss{By: s.By(ctx), App: app, ID: v.ID,
 		Archive: cluster.ArchiveID(identity.NewID())})

@@ -99,8 +99,8 @@ func copyable(st *cluster.State, name cluster.AppName, volume cluster.VolumeName
 	}
 	if app.Service != nil && (in.Action != api.CopyMove || app.Pair != nil) {
 		return nil, cluster.Conflict("service", "nothing was copied").Because("%s is a database", name).
-			WithHint(fmt.Sprintf("copy it: paas databases restore %s NEW\n"+
-				"or fail over to its standby: paas databases fail-over %[1]s", name))
+			WithFixes(cluster.NewFix("copy it", "paas databases restore %s NEW", name),
+				cluster.NewFix("or fail over to its standby", "paas databases fail-over %s", name))
 	}
 	v, err := st.Volume(name, volume)
 	switch {

@@ -251,7 +251,7 @@ func (m *Manager) AwaitCopyable(ctx context.Context, r *control.Report, v *clust
 		if time.Since(began) > copyWaitTimeout {
 			return nil, cluster.Conflict("data_backup", "%s was rolled back", v.Operation()).
 				Because("%s, after waiting %s", why, copyWaitTimeout).
-				WithHint("start the nodes that are down, and run the command again; see: paas nodes")
+				WithDetails("start the nodes that are down, and run the command again", "paas nodes")
 		}
 		if why != reported {
 			reported = why

@@ -31,7 +31,8 @@ func (s volumeFiles) volumeFor(
 ) (*cluster.Volume, error) {
 	if a := st.LookupApp(app); a != nil && a.Service != nil {
 		return nil, cluster.Conflict("service", "%s", refusal).Because("%s is a database, whose files only its server may use", app).
-			WithHint(fmt.Sprintf("load a dump: paas databases import %s FILE\nor create one: paas databases export %[1]s FILE", app))
+			WithFixes(cluster.NewFix("load a dump", "paas databases import %s FILE", app),
+				cluster.NewFix("or create one", "paas databases export %s FILE", app))
 	}
 	v, err := st.Volume(app, name)
 	if err != nil {
@@ -42,7 +43,7 @@ func (s volumeFiles) volumeFor(
 	}
 	if v.Incomplete {
 		return nil, cluster.Conflict("volume_used", "%s", refusal).Because("a copy into volume %s is in progress", name).
-			WithHint("wait for it; see: paas volumes -a " + string(app))
+			WithDetails("wait for it", "paas volumes -a %s", app)
 	}
 	return v, nil
 }
@@ -52,7 +53,7 @@ func notBeingReplaced(st *cluster.State, v *cluster.Volume, refusal string) erro
 	for other := range st.VolumesOf(v.App) {
 		if other.Copy.Replaces() == v.ID {
 			return cluster.Conflict("volume_used", "%s", refusal).Because("%s is in progress", other.Operation()).
-				WithHint("wait for it; see: paas volumes -a " + string(v.App))
+				WithDetails("wait for it", "paas volumes -a %s", v.App)
 		}
 	}
 	return nil
@@ -137,7 +138,7 @@ func (s volumeFiles) access(ctx context.Context, f fileAccess) (err error) {
 		return err
 	case !v.Written:
 		return cluster.Conflict("volume_file", "%s", refusal).Because("no replica has used volume %s yet", v.Name).
-			WithHint(fmt.Sprintf("start a replica with it, or import an archive: paas volumes import %s FILE -a %s", v.Name, v.App))
+			WithFix("start a replica with it, or import an archive", "paas volumes import %s FILE -a %s", v.Name, v.App)
 	case f.Action == mesh.FilesWrite:
 		err = notBeingReplaced(st, v, refusal)
 	}

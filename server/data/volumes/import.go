@@ -64,7 +64,7 @@ func (s volumeFiles) ImportVolume(
 	}
 	if err := s.awaitUsers(ctx, r, name, volume); err != nil {
 		return cluster.Errorf(cluster.KindRolloutFailed, "volume_archive", "the data was imported, but %s is not healthy", name).
-			Because("%s", control.FailureText(err)).WithHint(fmt.Sprintf("%s; see: paas status -a %s", text, name))
+			Because("%s", control.FailureText(err)).WithDetails(text, "paas status -a %s", name)
 	}
 	r.Done(text, &api.DeployResult{App: name})
 	return nil

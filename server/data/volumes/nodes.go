@@ -14,7 +14,7 @@ import (
 func (m *Manager) CheckAvailable(st *cluster.State, v *cluster.Volume) error {
 	if m.reports.Missing(st, v) {
 		return cluster.Conflict("volume_node", "the data of volume %s is missing on its node", v.Name).
-			WithHint("see: paas volumes -a " + string(v.App))
+			WithDetails("", "paas volumes -a %s", v.App)
 	}
 	return m.CheckConnected(st, v.Node, nil)
 }
@@ -25,7 +25,7 @@ func (m *Manager) CheckConnected(st *cluster.State, target cluster.NodeID, sourc
 	for _, id := range []cluster.NodeID{target, cmp.Or(source, &cluster.Volume{Node: target}).Node} {
 		if id != "" && !m.nodes.Connected(id) {
 			return cluster.Errorf(cluster.KindUnavailable, "node", "node %s is not connected", control.NodeName(st, id)).
-				WithHint("check which nodes are up with: paas nodes")
+				WithFix("check which nodes are up", "paas nodes")
 		}
 	}
 	return nil
@@ -50,7 +50,7 @@ func nodeForCopy(st *cluster.State, v *cluster.Volume, in api.CopyVolume) (node 
 // roomForMove refuses a node on which the replicas of the volumes could not start.
 func roomForMove(st *cluster.State, node cluster.NodeID, all ...*cluster.Volume) error {
 	refused := cluster.Conflict("volume_node", "volume %s was not moved", all[0].Name).
-		WithHint("choose another node with --node; see: paas nodes")
+		WithFixes(cluster.FlagFix("choose another node", "node=NODE"), cluster.Details("", "paas nodes"))
 	if node == "" || node == all[0].Node {
 		return refused.Because("it is already on %s, and no other node was given", control.NodeName(st, all[0].Node))
 	}

@@ -3,7 +3,6 @@ package volumes
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
 	"paas/api"
@@ -44,11 +43,11 @@ func (s *volumeService) orphan(st *cluster.State, id cluster.VolumeID, node stri
 		return o.ID != id || on != "" && o.Node != on
 	})
 	if len(found) == 0 {
-		return scheduler.Orphan{}, cluster.NotFound("volume", "no orphaned volume %s", id).WithHint("list them with: paas volumes orphans")
+		return scheduler.Orphan{}, cluster.NotFound("volume", "no orphaned volume %s", id).WithFix("list them", "paas volumes orphans")
 	}
 	if found[0].Node != found[len(found)-1].Node {
 		return scheduler.Orphan{}, cluster.Conflict("volume_node", "more than one node has an orphaned volume %s", id).
-			WithHint("choose one with --node; see: paas volumes orphans")
+			WithFixes(cluster.FlagFix("choose one", "node=NODE"), cluster.Details("", "paas volumes orphans"))
 	}
 	found[0].Unseen = cluster.UnseenPeriod{} // older servers cannot decode a command with it
 	return found[0], nil
@@ -72,7 +71,7 @@ func (s *volumeService) AdoptVolume(ctx context.Context, id cluster.VolumeID, in
 	if in.App != v.App || cmp.Or(in.Name, v.Name) != v.Name {
 		return nil, cluster.Conflict("volume_exists", "volume %s was not adopted", id).
 			Because("it is a copy of volume %s of app %s", v.Name, v.App).
-			WithHint(fmt.Sprintf("reattach this copy to that volume: paas volumes adopt %s -a %s --node %s", id, v.App, o.Node))
+			WithFix("reattach this copy to that volume", "paas volumes adopt %s -a %s --node %s", id, v.App, o.Node)
 	}
 	return s.change(ctx, v.App, v.Name, command.ReattachVolume{By: s.By(ctx), App: v.App, ID: id, From: v.Node, To: o.Node, Written: true})
 }
@@ -89,7 +88,7 @@ func (s *volumeService) DestroyOrphanedVolume(ctx context.Context, id cluster.Vo
 	}
 	if confirm != id {
 		return cluster.Invalid("confirm", "volume %s was not destroyed", id).Because("the confirmation does not match its ID").
-			WithHint(fmt.Sprintf("repeat the ID: paas volumes destroy-orphan %s --confirm %[1]s", id))
+			WithFix("repeat the ID", "paas volumes destroy-orphan %s --confirm %s", id, id)
 	}
 	if _, err := s.Store.Propose(ctx, command.DestroyOrphan{By: s.By(ctx), Node: o.Node, Held: o.HeldVolume}); err != nil {
 		return err

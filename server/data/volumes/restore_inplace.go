@@ -54,7 +54,7 @@ func (m *Manager) awaitRestored(ctx context.Context, r *control.Report, app clus
 	if err := m.awaitRestart(ctx, r, app, name); err != nil {
 		return cluster.Errorf(cluster.KindRolloutFailed, "data_backup", "the data was restored, but %s is not healthy", app).
 			Because("%s", control.FailureText(err)).
-			WithHint(fmt.Sprintf("the old data is kept in volume %s; see: paas status -a %s", kept, app))
+			WithDetails(fmt.Sprintf("the old data is kept in volume %s", kept), "paas status -a %s", app)
 	}
 	return nil
 }
@@ -73,7 +73,7 @@ func (m *Manager) planInPlace(
 	}
 	if app.Service != nil && (volume != app.Service.Volume() || app.Current == 0) {
 		return begin, cluster.Conflict("service", backups.NotRestored).Because("database %s does not run on volume %s", name, volume).
-			WithHint(fmt.Sprintf("see: paas databases info %s", name))
+			WithDetails("", "paas databases info %s", name)
 	}
 	begin = command.BeginCopy{App: name, Name: st.KeptName(app, volume),
 		Copy: cluster.VolumeCopy{Kind: cluster.CopyRestore, From: volume, InPlaceOf: old.ID}}
@@ -112,7 +112,7 @@ func (m *Manager) planInPlace(
 func checkResettable(app *cluster.App) error {
 	if app.Pair != nil {
 		return cluster.Conflict("standby", "database %s was not reset", app.Name).Because("it has a standby").
-			WithHint(fmt.Sprintf("remove the standby until the import is done: paas databases standby %s off", app.Name))
+			WithFix("remove the standby until the import is done", "paas databases standby %s off", app.Name)
 	}
 	return app.IsService()
 }
@@ -122,7 +122,7 @@ func (m *Manager) nodeInPlace(st *cluster.State, app *cluster.App, old *cluster.
 	n, removed := st.Node(old.Node)
 	if removed == nil && !m.nodes.Connected(n.ID) {
 		return "", cluster.Conflict("volume_node", backups.NotRestored).Because("node %s is not connected, and may still use the data", n.Name).
-			WithHint(fmt.Sprintf("start that node, or remove it: paas nodes remove %s --force", n.ID))
+			WithFix("start that node, or remove it", "paas nodes remove %s --force", n.ID)
 	}
 	if asked == "" && removed == nil {
 		return n.ID, nil
@@ -138,7 +138,7 @@ func (m *Manager) nodeInPlace(st *cluster.State, app *cluster.App, old *cluster.
 	for _, other := range st.ColocatedWith(old) {
 		if other.ID != old.ID && other.Node != node && m.nodes.Connected(other.Node) {
 			return "", cluster.Conflict("volume_node", backups.NotRestored).
-				Because("volume %s must be on the same node as volume %s", old.Name, other.Name).WithHint("omit --node")
+				Because("volume %s must be on the same node as volume %s", old.Name, other.Name).WithoutFlag("node")
 		}
 	}
 	return node, roomForMove(st, node, old)
@@ -150,7 +150,7 @@ func sourceInPlace(st *cluster.State, app *cluster.App, old *cluster.Volume, nam
 	if err != nil {
 		return "", err
 	}
-	refused := cluster.Conflict("volume_used", backups.NotRestored).WithHint("choose another volume: paas volumes -a " + string(app.Name))
+	refused := cluster.Conflict("volume_used", backups.NotRestored).WithFix("choose another volume", "paas volumes -a %s", app.Name)
 	kept := func(as *cluster.App) bool { return as.IsKeptName(name, old.Name) }
 	switch {
 	case v.ID == old.ID || !v.Written:
@@ -159,7 +159,7 @@ func sourceInPlace(st *cluster.State, app *cluster.App, old *cluster.Volume, nam
 		return v.ID, nil
 	case kept(&cluster.App{Pair: &cluster.Pair{}}):
 		return "", refused.Because("volume %s is of a database with a standby", name).
-			WithHint(fmt.Sprintf("add one first: paas databases standby %s on", app.Name))
+			WithFix("add one first", "paas databases standby %s on", app.Name)
 	}
 	return "", refused.Because("volume %s does not have the earlier data of the primary", name)
 }

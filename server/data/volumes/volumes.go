@@ -163,7 +163,7 @@ func (s *volumeService) DestroyVolume(ctx context.Context, app cluster.AppName, 
 	}
 	if confirm != name {
 		return cluster.Invalid("confirm", "volume %s was not destroyed", name).Because("the confirmation does not match its name").
-			WithHint("repeat the name: paas volumes destroy " + string(name) + " -a " + string(app) + " --confirm " + string(name))
+			WithFix("repeat the name", "paas volumes destroy %s -a %s --confirm %s", name, app, name)
 	}
 	if _, err := s.Store.Propose(ctx, destroy); err != nil {
 		return err

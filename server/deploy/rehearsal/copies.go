@@ -51,7 +51,7 @@ func (r *run) chooseCopies() (all []databaseCopy, err error) {
 		db := r.State.LookupApp(l.To)
 		release, err := r.State.Release(db.Name, db.Current)
 		if err != nil {
-			return nil, refused().Because("%s has not started", db.Name).WithHint("check its progress: paas status -a " + string(db.Name))
+			return nil, refused().Because("%s has not started", db.Name).WithFix("check its progress", "paas status -a %s", db.Name)
 		}
 		all = append(all, databaseCopy{link: l, original: db,
 			Copy: tempcopy.Copy{Of: db.Name, Service: db.Service, Data: tempcopy.Backup, Plan: services.PlanOf(*db.Service, release).Name}})

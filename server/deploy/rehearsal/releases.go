@@ -44,11 +44,12 @@ func (r *run) migrate(ctx context.Context) error {
 	if !r.Outbound {
 		hint += "; if it needs outside connections, set rehearse_outbound = true under [deploy]"
 	}
-	hint += fmt.Sprintf("\nsee the output again: paas logs --source build -p rehearsal -a %s", r.parent.Name)
+	fixes := cluster.Fixes{{Text: hint},
+		cluster.NewFix("see the output again", "paas logs --source build -p rehearsal -a %s", r.parent.Name)}
 	if p, ok := releaseplan.Migration(next.Processes, next.Declaration); ok {
 		r.report.Step("Running the release command on the copy")
 		began := time.Now()
-		failure := failed(codeCommand, "the release command failed").WithHint(hint)
+		failure := failed(codeCommand, "the release command failed").WithFixes(fixes...)
 		if err := r.config.Deployer.RunChecked(ctx, r.report, next, cluster.ProcessRelease, p, failure); err != nil {
 			if cause := errors.Unwrap(err); cluster.KindOf(cause) == cluster.KindUnavailable || cluster.KindOf(cause) == cluster.KindUnplaceable {
 				return cause // it says nothing about the command
@@ -60,7 +61,7 @@ func (r *run) migrate(ctx context.Context) error {
 	} else {
 		r.report.Warn("the release has no release command, so only its start is rehearsed")
 	}
-	r.result.NewChecked, err = r.start(ctx, next, "the new release", failed(codeNew, "the new release did not start").WithHint(hint))
+	r.result.NewChecked, err = r.start(ctx, next, "the new release", failed(codeNew, "the new release did not start").WithFixes(fixes...))
 	r.newBoot = bootTime(r.Store.State(), r.latest(), servingType(next))
 	return err
 }

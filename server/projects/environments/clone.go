@@ -63,13 +63,13 @@ func checkClone(source cluster.Project, in api.CloneProject) error {
 	case !environmentRE().MatchString(in.Environment) || strings.HasPrefix(in.Environment, "pr-"):
 		return cluster.Invalid("project", "environment name %s is not valid", cluster.Quote(in.Environment)).
 			Because("a name must be at most 20 lowercase letters, digits and dashes, and pr-… is for pull requests").
-			WithHint("for example: paas projects clone " + string(source.Name) + " staging")
+			WithFix("for example", "paas projects clone %s staging", source.Name)
 	case strings.HasPrefix(in.Environment, string(source.Root())+"-"):
 		return cluster.Invalid("project", "environment name %s repeats that of its project", in.Environment).
-			WithHint("paas adds that itself: paas projects clone " + string(source.Name) + " " + in.Environment[len(source.Root())+1:])
+			WithFix("paas adds that itself", "paas projects clone %s %s", source.Name, in.Environment[len(source.Root())+1:])
 	case source.Review != nil:
 		return cluster.Conflict("child_app", "project %s was not cloned", source.Name).Because("it is the environment of a review").
-			WithHint("clone its project instead: paas projects clone " + string(source.Parent) + " " + in.Environment)
+			WithFix("clone its project instead", "paas projects clone %s %s", source.Parent, in.Environment)
 	}
 	return nil
 }

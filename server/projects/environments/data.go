@@ -45,7 +45,7 @@ func explainMissing(ctx context.Context, app *cluster.App, v *cluster.Volume, er
 	if app.Service != nil {
 		hint = "paas databases backup " + string(app.Name)
 	}
-	e := cluster.Conflict("data_backup", "volume %s of %s has no backup to copy", v.Name, app.Name).WithHint("create one: " + hint)
+	e := cluster.Conflict("data_backup", "volume %s of %s has no backup to copy", v.Name, app.Name).WithFix("create one", "%s", hint)
 	if cluster.KindOf(err) != cluster.KindNotFound {
 		e = e.Because("%s", control.ErrorLine(err))
 	}

@@ -31,7 +31,7 @@ func (m *Manager) findPair(ctx context.Context, role cluster.Role, a, b cluster.
 		}
 	}
 	if a == b {
-		return nil, cluster.Invalid("project", "both projects are %s", a).WithHint("list its environments: paas projects")
+		return nil, cluster.Invalid("project", "both projects are %s", a).WithFix("list its environments", "paas projects")
 	}
 	return st, nil
 }
@@ -136,7 +136,8 @@ func ofService(err error, in api.PromoteProject, service string) error {
 	}
 	named := *e
 	if named.Message = "service " + service + ": " + e.Message; e.Code == "promote_config" {
-		named.Hint = fmt.Sprintf("deploy the commit to %s instead, or promote it as it is: paas promote -p %s %[1]s --anyway", in.To, in.From)
+		return named.WithFix(fmt.Sprintf("deploy the commit to %s instead, or promote it as it is", in.To),
+			"paas promote -p %s %s --anyway", in.From, in.To)
 	}
 	return &named
 }
