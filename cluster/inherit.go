@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -46,4 +47,17 @@ func (in Inherit) validateVariables() error {
 		}
 	}
 	return nil
+}
+
+// GeneratedKeys returns the sorted variables of an app that a build has given a random default. The values outlast the
+// releases that tell so.
+func (s *State) GeneratedKeys(app *App) []string {
+	keys := slices.Clone(app.Generated)
+	for r := range s.Releases(app.Name) {
+		if r.Origin != nil {
+			keys = slices.AppendSeq(keys, maps.Keys(r.Origin.Generated))
+		}
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
 }

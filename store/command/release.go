@@ -74,11 +74,7 @@ func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
 	if err := cmp.Or(CheckLatest(&app, c.IfLatest), c.changeConfig(d, &app)); err != nil {
 		return Outcome{}, err
 	}
-	for key, value := range c.DefaultConfig { // each key once: order does not matter
-		if _, set := app.Config[key]; !set {
-			app.Config[key] = value
-		}
-	}
+	c.setDefaults(d.State(), &app)
 	if app.Latest == 0 || app.IsReview() {
 		app.Formation = cluster.CloneConfig(app.Formation)
 		for t, n := range c.DefaultFormation { // each type once: order does not matter
@@ -198,4 +194,16 @@ func withDefaults(m map[cluster.ProcessType]cluster.Process) map[cluster.Process
 		out[t] = p
 	}
 	return out
+}
+
+// setDefaults sets the variables that app lacks, and remembers which of the earlier ones were generated.
+func (c CreateRelease) setDefaults(s *cluster.State, app *cluster.App) {
+	for key, value := range c.DefaultConfig { // each key once: order does not matter
+		if _, set := app.Config[key]; !set {
+			app.Config[key] = value
+		}
+	}
+	if s.Settings().FeatureLevel >= cluster.LevelInheritPatterns {
+		app.Generated = s.GeneratedKeys(app)
+	}
 }

@@ -44,6 +44,8 @@ var addedSinceFormat4 = map[string]string{
 	"command.StartTask.Details":      "it needs level 6",
 	"command.StartTask.NoWait":       "it needs level 6",
 	"command.AdvanceTask.Checkpoint": "it needs level 6",
+	"command.AdvanceTask.Discard":    "it needs level 6",
+	"cluster.App.generated":          "it is set from level 6 on",
 	"command.CancelTask.Interrupt":   "it needs level 6",
 	"command.EndCopy.IfIncomplete":   "it needs level 6",
 

@@ -28,12 +28,8 @@ func (m *Manager) inheritedKeys(parent *cluster.App, config datarefs.Values) ([]
 // generatedSecrets returns the values that a build or a project has generated for an app.
 func (m *Manager) generatedSecrets(app *cluster.App, config datarefs.Values) (all []cluster.Redacted, err error) {
 	st := m.Store.State()
-	for r := range st.Releases(app.Name) {
-		if r.Origin != nil {
-			for key := range r.Origin.Generated {
-				all = append(all, config[key].Text())
-			}
-		}
+	for _, key := range st.GeneratedKeys(app) {
+		all = append(all, config[key].Text())
 	}
 	if app.Project == nil {
 		return all, nil

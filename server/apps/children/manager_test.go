@@ -199,7 +199,8 @@ func TestNoPatternSelectsAGeneratedSecret(t *testing.T) {
 		}
 		shop.Project = &cluster.ProjectMember{Generated: sealed}
 		shop.Reviews = &cluster.Reviews{ReviewSettings: cluster.ReviewSettings{Inherit: []string{"*", "NAMED"}}}
-		config := datarefs.Literals(map[string]cluster.Redacted{"LOGIN": "admin:random", "NAMED": "random", "PLAIN": "1"})
+		config := datarefs.Literals(map[string]cluster.Redacted{"LOGIN": "admin:random", "NAMED": "random", "PLAIN": "1", "OLD": "key"})
+		shop.Generated = []string{"OLD"} // by a release that is no longer kept
 		if keys, err := m.inheritedKeys(&shop, config); err != nil || !slices.Equal(keys, []string{"NAMED", "PLAIN"}) {
 			t.Errorf("got %v, %v", keys, err)
 		}

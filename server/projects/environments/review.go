@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"paas/api"
@@ -99,7 +100,9 @@ func (m *Manager) inherit(ctx context.Context, name cluster.ProjectName) error {
 	}
 	maps.DeleteFunc(change.Set, func(key string, _ cluster.Secret) bool { old, had := have[key]; return had && old == want.Set[key] })
 	for _, key := range slices.Sorted(maps.Keys(have)) {
-		if _, wanted := want.Set[key]; !wanted && cluster.Inherit(parent.Reviews.Inherit).Selects(key) {
+		inherit := cluster.Inherit(parent.Reviews.Inherit)
+		_, inParent := values[key] // a pattern also matches the environment's own variables
+		if _, wanted := want.Set[key]; !wanted && (inherit.Names(key) || inherit.Selects(key) && inParent && env.Review.Trusted) {
 			change.Unset = append(change.Unset, key)
 		}
 	}
@@ -114,6 +117,12 @@ func (m *Manager) passesOn(st *cluster.State, p cluster.Project, key string, val
 	inherit := cluster.Inherit(p.Reviews.Inherit)
 	if _, generated := p.Secrets[key]; generated || inherit.Names(key) || !inherit.Selects(key) {
 		return inherit.Names(key), nil
+	}
+	for name, secret := range p.Secrets {
+		plain, err := m.UnsealStored(secret.SealedFor, map[string]cluster.Secret{name: secret.Value})
+		if err != nil || plain[name] != "" && strings.Contains(value.Reveal(), plain[name].Reveal()) {
+			return false, err
+		}
 	}
 	hasLogin, err := m.hasLogin(st, p.Name, key, value)
 	return !hasLogin, err
