@@ -3,9 +3,12 @@ package api
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"maps"
 	"net/http"
+	"net/http/httptrace"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"paas/api/rest"
@@ -26,6 +29,9 @@ type TaskProgressService interface {
 
 // CodeTaskContinues is the error code of a call that has ended, while its task may still run.
 const CodeTaskContinues = "task_continues"
+
+// ErrDetached is a cause for the context of a call that starts a task. The call then ends, and the task continues.
+var ErrDetached = errors.New("no longer waiting")
 
 type watchTaskInput struct {
 	ID    cluster.TaskID `path:"id" doc:"The task's ID"`
@@ -69,8 +75,8 @@ type taskFollower struct {
 	// after is the Sequence of the task's latest event, and heard the time of its arrival. Both are zero without one.
 	after uint64
 	heard time.Time
-	// direct is set if the server does the work in the request, as older ones do.
-	direct bool
+	// sent is set if the request may have reached a server.
+	sent atomic.Bool
 	// failure is the last event of the latest stream. It is held back, because it may be only that of the stream.
 	failure *Progress
 }
@@ -83,14 +89,14 @@ func (f *taskFollower) receive(p Progress) {
 		f.failure = &p
 		return
 	}
-	f.direct = p.Task == "" && f.heard.IsZero()
 	f.report(p)
 }
 
 // lost reports whether err has ended the stream of a task, and not the task.
 func (f *taskFollower) lost(err error) bool {
-	return cluster.KindOf(err) == cluster.KindUnavailable && (f.failure == nil || f.failure.Task == "") && !f.direct &&
-		(!f.heard.IsZero() || rest.LostConnection(err) || cluster.HasCode(err, "outcome_unknown"))
+	return cluster.KindOf(err) == cluster.KindUnavailable && (f.failure == nil || f.failure.Task == "") &&
+		(!f.heard.IsZero() || rest.LostConnection(err) || cluster.HasCode(err, "outcome_unknown") ||
+			f.sent.Load() && (cluster.HasCode(err, "unreachable") || cluster.HasCode(err, "no_answer")))
 }
 
 // followTask sends a request that starts a task, and follows that across lost connections and leader changes. If ctx
@@ -99,11 +105,12 @@ func (c *Client) followTask(ctx context.Context, send sender, q rest.Request, re
 	f := &taskFollower{id: cluster.TaskID(strings.ToLower(rand.Text()[:12])), report: orDiscard(report)}
 	header := http.Header{rest.HeaderTask: {string(f.id)}}
 	maps.Copy(header, q.Header)
-	res, err := send(ctx, q.WithHeader(header), f.receive)
+	traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { f.sent.Store(true) }})
+	res, err := send(traced, q.WithHeader(header), f.receive)
 	if f.lost(err) && ctx.Err() == nil {
 		res, err = c.reconnect(ctx, f, err)
 	}
-	if err != nil && ctx.Err() != nil && !f.direct {
+	if err != nil && ctx.Err() != nil && context.Cause(ctx) != ErrDetached {
 		return res, c.interrupt(ctx, f)
 	}
 	if f.failure != nil {
@@ -118,20 +125,20 @@ func (c *Client) reconnect(ctx context.Context, f *taskFollower, first error) (*
 		began := time.Now()
 		f.failure = nil
 		res, err := c.WatchTask(ctx, f.id, f.after, f.receive)
-		if f.heard.IsZero() && err != nil { // there is no sign that the task has started
-			f.failure = failure
-			return nil, first
-		}
 		if err == nil || f.failure != nil && f.failure.Task != "" {
 			return res, err
 		}
 		if !f.heard.Before(began) {
 			broke = time.Now()
 		}
-		if !f.lost(err) || time.Since(broke) > resumeTimeout || wait.Sleep(ctx, time.Second) != nil {
-			f.failure = nil
-			return nil, TaskContinues(f.id, err)
+		if cluster.KindOf(err) == cluster.KindUnavailable && time.Since(broke) < resumeTimeout && wait.Sleep(ctx, time.Second) == nil {
+			continue
 		}
+		if f.failure = nil; f.heard.IsZero() { // there is no sign that the task has started
+			f.failure = failure
+			return nil, first
+		}
+		return nil, TaskContinues(f.id, err)
 	}
 }
 

@@ -59,9 +59,8 @@ type TaskDetails struct {
 	Locks []TaskLock `json:"locks,omitempty"`
 	// Uploads names the files that the servers keep for the task.
 	Uploads []string `json:"uploads,omitempty"`
-	// Token is a copy of the task's token without its hash, and SignedOut is set if that has revoked itself.
-	Token     *Token `json:"token,omitempty"`
-	SignedOut bool   `json:"signed_out,omitempty"`
+	// Token is a copy of the task's token without its hash, once a sign-out or its expiry has removed that.
+	Token *Token `json:"token,omitempty"`
 	// Interrupted limits a cancellation to what Ctrl-C does: rollouts that have started continue.
 	Interrupted bool `json:"interrupted,omitempty"`
 	// Results are those of the current step. Read them with State.ResultsOf.
@@ -80,12 +79,14 @@ func (t *Task) Label() string {
 }
 
 // TokenOf returns the token whose rights a task has, or nil if it was revoked. A sign-out and an expiry do not count.
-func (s *State) TokenOf(t *Task, now time.Time) *Token {
+func (s *State) TokenOf(t *Task) *Token {
 	if token, err := s.Token(t.Token); err == nil {
 		return token
 	}
-	if d := t.OwnDetails(); d.Token != nil && (d.SignedOut || d.Token.Expired(now)) {
-		return d.Token
+	if kept := t.OwnDetails().Token; kept != nil {
+		if _, err := s.Token(kept.Rule); err == nil || kept.Rule == "" {
+			return kept
+		}
 	}
 	return nil
 }

@@ -43,3 +43,17 @@ func (s *State) ProjectLocks(name ProjectName) []TaskLock {
 	}
 	return locks
 }
+
+// ReleaseLocks returns the locks of a task that releases one app, whose migration may write to its data.
+func (s *State) ReleaseLocks(name AppName) (locks []TaskLock) {
+	app := s.LookupApp(name)
+	if app == nil {
+		return nil
+	}
+	for _, l := range app.Links {
+		if to := s.LookupApp(l.To); to != nil && to.Service != nil {
+			locks = append(locks, TaskLock{App: to.Identity(), Shared: true})
+		}
+	}
+	return append(locks, TaskLock{App: app.Identity(), Shared: true})
+}

@@ -13,6 +13,8 @@ type StepResults struct {
 	Builds      []BuildID      `json:"builds,omitempty"`
 	Deployments []DeploymentID `json:"deployments,omitempty"`
 	Copies      []CopyResult   `json:"copies,omitempty"`
+	// Runs lists the runs of jobs, such as a migration service.
+	Runs []AllocationID `json:"runs,omitempty"`
 	// Checkpoint is a note of the step for its later attempts. It has no secrets.
 	Checkpoint []byte `json:"checkpoint,omitempty"`
 }
@@ -58,6 +60,11 @@ func (r StepResults) With(d Diff) StepResults {
 	for old, x := range d.Deployments() {
 		if old == nil {
 			r.Deployments = appendNew(r.Deployments, x.ID)
+		}
+	}
+	for old, a := range d.Allocations() {
+		if old == nil && a.IsJobRun() {
+			r.Runs = appendNew(r.Runs, a.ID)
 		}
 	}
 	for _, v := range d.Volumes() {

@@ -43,8 +43,12 @@ func overview(ctx context.Context, v *web.Visit) (*web.View, error) {
 			p.Attention = slices.DeleteFunc(p.Attention, func(item attentionItem) bool { // the task's page has more
 				return item.Condition == health.Changing && item.Name == string(t.Steps[t.Step].App)
 			})
+			text := "Started by " + t.CreatedBy
+			if t.WaitsFor != "" {
+				text += "; waiting for an earlier task"
+			}
 			p.Attention = append(p.Attention, attentionItem{Condition: health.Changing, Name: tasks.Title(&t),
-				Address: "/tasks/" + string(t.ID), Text: "Started by " + t.CreatedBy, Action: "View progress", Since: t.CreatedAt})
+				Address: "/tasks/" + string(t.ID), Text: text, Action: "View progress", Since: t.CreatedAt})
 		}
 	}
 	page := &web.View{Template: "overview", Title: "Overview", Here: "/", Rail: v.Rail(), Command: "paas status --cluster",

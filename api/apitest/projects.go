@@ -1,6 +1,7 @@
 package apitest
 
 import (
+	"cmp"
 	"context"
 	"io"
 
@@ -36,4 +37,10 @@ func (f *Fake) ApplyService(ctx context.Context, app cluster.AppName, in api.App
 func (f *Fake) ExportProject(ctx context.Context, project cluster.ProjectName, apps []cluster.AppName) (*api.ProjectExport, error) {
 	blog := api.ProjectService{Name: "blog", App: "blog", Adopt: true, Env: map[string]cluster.Redacted{"TOKEN": ""}}
 	return &api.ProjectExport{Project: api.Project{Name: "apps", Services: []api.ProjectService{blog}}}, f.record(ctx, "ExportProject", project, apps)
+}
+
+// ApplyProject makes its caller apply each service, as servers do during an upgrade.
+func (f *Fake) ApplyProject(ctx context.Context, in api.Project, _ api.Uploads, _ func(api.Progress)) (*api.DeployResult, error) {
+	singly := cluster.Conflict(api.CodeApplySingly, "the project cannot be applied in a task").Because("not all servers are upgraded")
+	return nil, cmp.Or[error](f.record(ctx, "ApplyProject", in.Name), singly)
 }

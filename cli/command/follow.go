@@ -206,7 +206,7 @@ func (in *Invocation) Report(res *api.DeployResult, took time.Duration) error {
 }
 
 // ErrWaited ends a wait early without a failure.
-var ErrWaited = errors.New("seen enough")
+var ErrWaited = api.ErrDetached
 
 // TaskFlags returns WaitFlags without --detach, for work that stops when the user no longer waits.
 func TaskFlags(own ...cli.Flag) []cli.Flag {
@@ -217,6 +217,10 @@ func TaskFlags(own ...cli.Flag) []cli.Flag {
 func (in *Invocation) Task(ctx context.Context, work func(context.Context, func(api.Progress)) (*api.DeployResult, error)) error {
 	var last api.Progress
 	leave := func() DetachNotice {
+		if last.Task != "" {
+			return DetachNotice{Message: "the operation on " + string(in.App) + " is being rolled back, unless its data is already copied",
+				Hint: "see the result: paas tasks watch " + string(last.Task)}
+		}
 		return DetachNotice{Message: "the operation on " + string(in.App) + " has not finished",
 			Hint: "check its progress: paas events -a " + string(in.App)}
 	}

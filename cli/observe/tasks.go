@@ -111,9 +111,15 @@ func watchTask(ctx context.Context, in *command.Invocation) error {
 }
 
 func cancelTask(ctx context.Context, in *command.Invocation) error {
-	task := &api.TaskInfo{ID: cluster.TaskID(in.Arg(0)), State: cluster.TaskRunning}
-	if err := in.Client.CancelTask(ctx, task.ID); err != nil {
+	task, err := in.Client.Task(ctx, cluster.TaskID(in.Arg(0)))
+	if err == nil {
+		err = in.Client.CancelTask(ctx, cluster.TaskID(in.Arg(0)))
+	}
+	if err != nil {
 		return err
+	}
+	if n := len(task.Output); n > 0 { // show only what follows
+		task.Output = []api.Progress{{Kind: api.ProgressWaiting, At: task.Output[n-1].At, Sequence: task.Output[n-1].Sequence}}
 	}
 	switch err := in.WatchTask(ctx, task, "paas tasks watch "+string(task.ID)); {
 	case err == nil:

@@ -23,7 +23,7 @@ func TestOperationsOnVolumesAreDescribed(t *testing.T) {
 
 func TestLostConnectionReportsThatACopyContinues(t *testing.T) {
 	err := afterLostConnection(cluster.Errorf(cluster.KindUnavailable, "broken", "the connection broke"), "blog")
-	if cluster.KindOf(err) != cluster.KindUnavailable || !strings.Contains(err.Error(), "the next leader finishes it") {
+	if cluster.KindOf(err) != cluster.KindUnavailable || !strings.Contains(err.Error(), "may continue on the server") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -32,6 +32,8 @@ type Attempt struct {
 	TaskID cluster.TaskID
 	// Stale is set if this leader has found the task after MaxTaskPause.
 	Stale bool
+	// Interrupted tells Operation.Cancel to let the rollouts and runs continue that have started.
+	Interrupted bool
 	// ReadUpload calls use with the content of a value of Step.Uploads.
 	ReadUpload func(ctx context.Context, stored string, use func(io.Reader) error) error
 }
@@ -133,7 +135,7 @@ func (a *Attempt) FollowRollouts(ctx context.Context) (last *api.DeployResult, e
 	return last, err
 }
 
-// AwaitCopy waits for the step's first copy, which the leader continues by itself. It returns nil if there is none.
+// AwaitCopy waits for the step's first copy, which the leader continues without the step. It returns nil if there is none.
 func (a *Attempt) AwaitCopy(ctx context.Context) (c *cluster.CopyResult, err error) {
 	err = a.Until(ctx, func(st *cluster.State) (bool, error) {
 		t, gone := st.Task(a.TaskID)

@@ -70,7 +70,13 @@ func Titled(format string) func(Step) string {
 
 // Releasing returns an operation that makes at most one release. It calls begin unless an earlier attempt has made that.
 func Releasing(name string, describe func(Step) string, begin func(context.Context, *Attempt) (*api.DeployResult, error)) Operation {
-	return Operation{Name: name, Describe: describe, Cancel: CancelRelease, Run: func(ctx context.Context, a *Attempt) (*api.DeployResult, error) {
+	locks := func(st *cluster.State, s Step) []cluster.TaskLock {
+		if info, _, _ := s.Describe(); info.Kind == "rehearsal" { // it reads only backups
+			return nil
+		}
+		return st.ReleaseLocks(s.App)
+	}
+	run := func(ctx context.Context, a *Attempt) (*api.DeployResult, error) {
 		if res, err := a.FollowRollouts(ctx); res != nil || err != nil {
 			return res, err
 		}
@@ -78,20 +84,21 @@ func Releasing(name string, describe func(Step) string, begin func(context.Conte
 			return nil, err
 		}
 		return begin(ctx, a)
-	}}
+	}
+	return Operation{Name: name, Describe: describe, Locks: locks, Run: run, Cancel: CancelRelease}
 }
 
-// CancelWork is an Operation.Cancel that rolls back the step's builds, rollouts and copies in progress.
+// CancelWork is an Operation.Cancel that rolls back the step's builds, rollouts, runs and copies in progress.
 func CancelWork(ctx context.Context, a *Attempt) (Cancellation, error) {
 	var errs []error
-	why, interrupted := "it was cancelled", a.Task().OwnDetails().Interrupted
-	if interrupted {
-		why = "the command was interrupted"
+	why, runs := "it was cancelled", a.Results().Runs
+	if a.Interrupted {
+		why, runs = "the command was interrupted", nil
 	}
 	for _, res := range a.Deployments() {
 		if res.Deployment == "" {
 			errs = append(errs, a.Services.Builds.CancelBuild(ctx, res.App, res.Build))
-		} else if !interrupted {
+		} else if !a.Interrupted {
 			errs = append(errs, a.Services.Deploys.CancelDeployment(ctx, res.App, res.Deployment))
 		}
 	}
@@ -101,9 +108,23 @@ func CancelWork(ctx context.Context, a *Attempt) (Cancellation, error) {
 			errs = append(errs, err)
 		}
 	}
+	for _, id := range runs {
+		errs = append(errs, a.stopRun(ctx, id))
+	}
 	return Stopped, errors.Join(slices.DeleteFunc(errs, func(err error) bool { // that work has ended
 		return cluster.KindOf(err) == cluster.KindConflict || cluster.KindOf(err) == cluster.KindNotFound
 	})...)
+}
+
+// stopRun returns when a run has ended, because the next task on its data must not overlap with it.
+func (a *Attempt) stopRun(ctx context.Context, id cluster.AllocationID) error {
+	if _, err := a.Store.Propose(ctx, command.StopRun{By: a.By(ctx), ID: id}); err != nil {
+		return err
+	}
+	return a.Until(ctx, func(st *cluster.State) (bool, error) {
+		run, gone := st.Allocation(id)
+		return gone != nil || !run.Live(), nil
+	})
 }
 
 // CancelRelease is CancelWork for a step that is complete with one rollout.

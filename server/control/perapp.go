@@ -30,6 +30,14 @@ func ForEach[K comparable](
 	ctx context.Context, c *Plane, changed func(cluster.Diff) bool, keys func(*cluster.State) []K,
 	work func(context.Context, K),
 ) error {
+	return ForEachAfter(ctx, c, 50*time.Millisecond, changed, keys, work)
+}
+
+// ForEachAfter is ForEach with another pause after each change, in which further changes can gather.
+func ForEachAfter[K comparable](
+	ctx context.Context, c *Plane, pause time.Duration, changed func(cluster.Diff) bool, keys func(*cluster.State) []K,
+	work func(context.Context, K),
+) error {
 	var all sync.WaitGroup
 	defer all.Wait()
 	var last []K
@@ -61,7 +69,7 @@ func ForEach[K comparable](
 			reconcile(keys(st))
 		}
 		seen = st
-		if c.AwaitChange(ctx, st, time.Hour) != nil || wait.Sleep(ctx, 50*time.Millisecond) != nil {
+		if c.AwaitChange(ctx, st, time.Hour) != nil || wait.Sleep(ctx, pause) != nil {
 			return nil
 		}
 	}

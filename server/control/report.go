@@ -53,6 +53,11 @@ func (r *Report) Line(text string) {
 	r.Send(api.Progress{Kind: api.ProgressLine, Text: PlainLine(text)})
 }
 
+// Offer sends a line with something that the user can do.
+func (r *Report) Offer(f cluster.Fix) {
+	r.Send(api.Progress{Kind: api.ProgressLine, Text: PlainLine(f.String()), Fix: &f})
+}
+
 // Warn sends a warning.
 func (r *Report) Warn(text string) {
 	r.Send(api.Progress{Kind: api.ProgressWarning, Text: PlainLine(text)})
@@ -152,6 +157,10 @@ func (r *Report) Prefixed(name string) func(api.Progress) {
 func WithPrefix(name string, p api.Progress) (api.Progress, bool) {
 	if p.Text != "" {
 		p.Text = name + ": " + p.Text
+	}
+	if p.Fix != nil {
+		p.Fix = new(*p.Fix)
+		p.Fix.Text = name + ": " + p.Fix.Text
 	}
 	if p.Kind == api.ProgressDone {
 		p.Kind = api.ProgressStep

@@ -70,7 +70,7 @@ func (w *watcher) reportCanary(st *cluster.State, x *cluster.Deployment) (serves
 	if !w.serves {
 		w.serves = true
 		w.begin(x, fmt.Sprintf("%s gets %d%% of requests for %s", x.Release, c.Percent, format.Duration(left)))
-		w.r.Line("promote it now: paas deployments promote " + string(x.ID) + " -a " + string(x.App))
+		w.r.Offer(cluster.NewFix("promote it now", "paas deployments promote %s -a %s", x.ID, x.App))
 	}
 	seen := w.canaries.Totals(st)[x.App]
 	w.r.Send(api.Progress{Kind: api.ProgressWaiting,

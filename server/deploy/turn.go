@@ -35,7 +35,7 @@ func (d *Deployer) awaitTurn(ctx context.Context, r *control.Report, app cluster
 			told = id
 			r.Step("Waiting for %s", wait.What)
 			if wait.Cancel != "" {
-				r.Line("to cancel it: " + wait.Cancel)
+				r.Offer(cluster.Fix{Text: "to cancel it", Command: wait.Cancel})
 			}
 		}
 		select {

@@ -140,6 +140,9 @@ func (m *Manager) planRest(ctx context.Context, a *control.Attempt, in api.Proje
 		}
 		return plan, nil
 	}
+	if !plan.Changed() { // such as a repeated apply that has waited for the first
+		id = ""
+	}
 	if err := applicable(plan, id); err != nil || before.covers(risks) {
 		return plan, err
 	}

@@ -149,7 +149,7 @@ var levelRules = []levelRule{
 		return slices.ContainsFunc(c.Renewed, func(v RenewedValue) bool { return v.Release != 0 || v.New.Links != nil })
 	}),
 	needs(cluster.LevelOrigins, func(c UnlinkApp) bool { return len(c.Keep)+len(c.Shared) > 0 }),
-	needs(cluster.LevelTaskResults, func(c AdvanceTask) bool { return len(c.Checkpoint) > 0 }),
+	needs(cluster.LevelTaskResults, func(c AdvanceTask) bool { return len(c.Checkpoint) > 0 || c.Discard }),
 	needs(cluster.LevelTaskResults, func(c CancelTask) bool { return c.Interrupt }),
 	needs(cluster.LevelTaskResults, func(c EndCopy) bool { return c.IfIncomplete }),
 	needs(cluster.LevelTaskResults, func(c StartTask) bool { return c.Details != nil || c.NoWait }),

@@ -95,6 +95,7 @@ func (c ResetLogin) apply(d *cluster.Draft) (Outcome, error) {
 			d.RemoveToken(t.ID)
 		}
 	}
+	stopTasksOfEndedSessions(d, c.Name)
 	c.record(d, cluster.Event{Action: "user.reset", Target: string(c.Name)}, c.Name)
 	return Outcome{}, nil
 }

@@ -51,7 +51,7 @@ func (c StartTask) apply(d *cluster.Draft) (Outcome, error) {
 	limit := formerMaxRunningTasks
 	if s.Settings().FeatureLevel >= cluster.LevelTaskResults {
 		given := cmp.Or(c.Details, &cluster.TaskDetails{})
-		t.Details = &cluster.TaskDetails{Title: oneLine(given.Title), Locks: given.Locks, Uploads: given.Uploads, Token: tokenCopy(s, c.Token)}
+		t.Details = &cluster.TaskDetails{Title: oneLine(given.Title), Locks: given.Locks, Uploads: given.Uploads}
 		limit = maxRunningTasks
 	}
 	if err := c.check(s, &t, limit); err != nil {
@@ -93,6 +93,8 @@ type AdvanceTask struct {
 	Data cluster.Secret
 	// Checkpoint is stored with the step's results, and begins no attempt.
 	Checkpoint []byte `cbor:",omitempty"`
+	// Discard removes a task that was refused, so that bad input displaces no result.
+	Discard bool `cbor:",omitempty"`
 }
 
 func (c AdvanceTask) apply(d *cluster.Draft) (Outcome, error) {
@@ -106,6 +108,9 @@ func (c AdvanceTask) apply(d *cluster.Draft) (Outcome, error) {
 		t = withDetails(t, func(x *cluster.TaskDetails) { x.Results = cluster.StepResults{} })
 	}
 	switch {
+	case c.Discard:
+		d.RemoveTask(c.ID)
+		return Outcome{}, nil
 	case c.End != "":
 		t.State, t.Data, t.Details = c.End, c.Data, nil
 		pruneTasks(d, keptTasks-1)

@@ -36,22 +36,33 @@ func recordCopyResult(d *cluster.Draft, id cluster.CopyID, failure string) {
 	}
 }
 
-// tokenCopy returns the value for cluster.TaskDetails.Token.
-func tokenCopy(s *cluster.State, id cluster.TokenID) *cluster.Token {
-	token, err := s.Token(id)
-	if err != nil {
-		return nil
-	}
-	token = new(*token)
+// keepTasksOf lets the tasks of a token continue after its sign-out or expiry.
+func keepTasksOf(d *cluster.Draft, token cluster.Token) {
 	token.Hash = nil
-	return token
+	for t := range d.State().Tasks() {
+		if t.Token == token.ID && t.Details != nil {
+			d.PutTask(withDetails(*t, func(x *cluster.TaskDetails) { x.Token = &token }))
+		}
+	}
 }
 
-// keepTasksOf lets the tasks of a token continue after its sign-out.
-func keepTasksOf(d *cluster.Draft, token cluster.TokenID) {
+// keepTasksOfExpiredTokens follows every command, because several of them remove the tokens that have expired.
+func keepTasksOfExpiredTokens(b By, before *cluster.State, d *cluster.Draft) {
+	if !d.CredentialsChanged(before) {
+		return
+	}
+	for t := range before.Tasks() {
+		if token, err := before.Token(t.Token); err == nil && token.Expired(b.At) && d.State().TokenOf(t) == nil {
+			keepTasksOf(d, *token)
+		}
+	}
+}
+
+// stopTasksOfEndedSessions extends the revocation of a user's sessions to those that have signed out or expired.
+func stopTasksOfEndedSessions(d *cluster.Draft, user cluster.UserName) {
 	for t := range d.State().Tasks() {
-		if t.Token == token && t.Details != nil {
-			d.PutTask(withDetails(*t, func(x *cluster.TaskDetails) { x.SignedOut = true }))
+		if kept := t.OwnDetails().Token; kept != nil && kept.User == user && kept.Session {
+			d.PutTask(withDetails(*t, func(x *cluster.TaskDetails) { x.Token = nil }))
 		}
 	}
 }
@@ -61,7 +72,7 @@ func migrateTasks(d *cluster.Draft) {
 	s := d.State()
 	for found := range s.Tasks() {
 		if t := *found; t.State == cluster.TaskRunning && s.HasResultsOf(found) {
-			t.Details = &cluster.TaskDetails{Token: tokenCopy(s, t.Token), Results: s.ResultsOf(found)}
+			t.Details = &cluster.TaskDetails{Results: s.ResultsOf(found)}
 			d.PutTask(t)
 		}
 	}

@@ -137,7 +137,7 @@ func (c RevokeToken) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if c.Logout {
 		keepIssuedBy(d, c.ID)
-		keepTasksOf(d, c.ID)
+		keepTasksOf(d, *t)
 	}
 	d.RemoveToken(c.ID)
 	c.event(d, cluster.Event{Action: "token.revoked", Target: string(t.ID), Text: fmt.Sprintf("token %s revoked", t.Name)})

@@ -207,6 +207,7 @@ func (c SetPassword) apply(d *cluster.Draft) (Outcome, error) {
 			d.PutToken(settled)
 		}
 	}
+	stopTasksOfEndedSessions(d, c.Name)
 	c.event(d, cluster.Event{Action: "user.password", Target: string(c.Name), Text: string(c.Name) + " has a new password"})
 	return Outcome{}, nil
 }

@@ -63,7 +63,7 @@ func TestDashboardDeliversApps(t *testing.T) {
 
 	plan := u.Submit("/new/compose/plan", "Apply project mail?", "template", "mailpit", "name", "mail")
 	u.Submit("/new/compose/plan", "https://mail.example.com", "template", "mailpit", "name", "mail", "domain", "Mail.example.com")
-	u.Submit("/new/compose/apply", "review the new plan", "template", "mailpit", "name", "mail", "plan", "another")
+	u.Submit("/new/compose/apply", "Review the new plan", "template", "mailpit", "name", "mail", "plan", "another")
 	u.Submit("/new/compose/apply", "Project mail is applied", "template", "mailpit", "name", "mail", "plan", servertest.HiddenField(plan, "plan"))
 }
 

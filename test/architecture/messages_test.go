@@ -33,7 +33,6 @@ var messageReaders = map[string]string{
 	"ui/health/health.go":          "it only avoids repeating words",
 	"server/git/gitssh/bridge.go":  "it only calls a token a key",
 	"project/compose/extension.go": "it shows the errors of paas.toml for x-paas",
-	"ui/tasks/task.go":             "it finds the lines of a build that end with a command",
 }
 
 func TestNoDecisionDependsOnTheWordsOfAMessage(t *testing.T) {

@@ -139,6 +139,9 @@ func successOf(t *api.TaskInfo, a *api.AppInfo, back string) *web.Outcome {
 
 func failureOf(t *api.TaskInfo) *web.Outcome {
 	o := &web.Outcome{Heading: "The task was cancelled", Line: Title(t) + " was cancelled by " + t.CancelledBy + ". Completed changes are kept."}
+	if step, _ := currentStep(t); len(t.Steps) == 1 && (step.Kind == "copy" || step.Kind == "rollback" || step.Kind == "rehearsal") {
+		o.Line = Title(t) + " was cancelled by " + t.CancelledBy + ". The data is unchanged."
+	}
 	if e := t.Error; e != nil {
 		o = &web.Outcome{Failed: true, Heading: humanize.Capital(e.Message), Line: humanize.Capital(e.Reason), Hint: e.AllFixes()}
 	}
@@ -160,7 +163,12 @@ func linesOf(output []api.Progress) (lines []line) {
 		if p.Kind == api.ProgressWaiting && i < len(output)-1 { // it holds only until the next report
 			continue
 		}
-		if p.Kind != api.ProgressLine || strings.Contains(p.Text, ": paas ") { // other lines are the output of the app
+		if p.Fix != nil {
+			p.Text = ""
+			for _, part := range advice.Of(cluster.Fixes{*p.Fix}) {
+				p.Text += part.Text
+			}
+		} else if p.Kind != api.ProgressLine { // other lines are the output of the app
 			p.Text = advice.Text(p.Text)
 		}
 		l := line{Text: p.Text}

@@ -117,16 +117,6 @@ func (m *Manager) requestCancellation(ctx context.Context, c command.CancelTask)
 	return err
 }
 
-func maySee(a rest.Actor, t *cluster.Task) error {
-	switch {
-	case t.Token != "" && a.Token == t.Token, t.User != "" && a.Personal && a.User == t.User:
-		return nil
-	case a.Restriction != "":
-		return a.Restriction.Refusal("use the tasks of others")
-	}
-	return a.Need(cluster.RoleDeveloper, "")
-}
-
 // describe returns a task if the caller may see it.
 func (m *Manager) describe(ctx context.Context, st *cluster.State, id cluster.TaskID) (*api.TaskInfo, error) {
 	t, err := st.Task(id)

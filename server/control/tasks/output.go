@@ -34,6 +34,7 @@ type output struct {
 	reports   []api.Progress
 	sequence  uint64
 	followers map[*follower]bool
+	refusal   *cluster.Error
 }
 
 func (m *Manager) outputOf(id cluster.TaskID) *output {
@@ -60,6 +61,26 @@ func (o *output) report(index uint64) *control.Report {
 	defer o.mu.Unlock()
 	o.sequence = max(o.sequence, index<<20)
 	return control.NewReport(o.add)
+}
+
+// refuse gives the followers the error of a task that has not begun, and reports whether it has. The task then needs no record.
+func (o *output) refuse(e *cluster.Error) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.followers) > 0 && !slices.ContainsFunc(o.reports, isProgress) {
+		o.refusal = e
+	}
+	return o.refusal != nil
+}
+
+// refusalOr returns the error of refuse, or else err.
+func (o *output) refusalOr(err error) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.refusal != nil {
+		return o.refusal
+	}
+	return err
 }
 
 func isProgress(p api.Progress) bool { return p.Kind != api.ProgressFailed }

@@ -83,7 +83,7 @@ func (m *Manager) interrupt(ctx context.Context, id cluster.TaskID) {
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
 	_, err := m.Store.Propose(ctx, command.CancelTask{By: m.CleanupBy(ctx), ID: id, Interrupt: true})
-	if err != nil && cluster.KindOf(err) != cluster.KindConflict {
+	if err != nil && cluster.KindOf(err) != cluster.KindConflict && cluster.KindOf(err) != cluster.KindNotFound {
 		m.Log.Warn("the task of a client that has disconnected continues", "err", err)
 	}
 }
@@ -113,7 +113,7 @@ func (m *Manager) follow(ctx context.Context, id cluster.TaskID, f *follower, r 
 			d, err = m.open(t)
 		}
 		if err != nil {
-			return nil, err
+			return nil, f.of.refusalOr(err)
 		}
 		for _, p := range f.take(d.Summary) {
 			if p.Kind == api.ProgressFailed && p.Service == "" {

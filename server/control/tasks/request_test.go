@@ -19,6 +19,8 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/servertest"
+	"paas/store"
+	"paas/store/command"
 )
 
 // link is a client's network, which a test can cut.
@@ -215,5 +217,81 @@ func TestATaskLocksNoProjectOfOthers(t *testing.T) {
 		startUntilGate(h, gatedProject(h))
 		_, err = h.As(token.Text).StartTask(t.Context(), api.StartTask{Steps: []api.TaskStep{gatedProject(h)}})
 		h.WantError(err, cluster.KindForbidden, "permission denied")
+	})
+}
+
+func TestARevocationRollsBackTheRestoreThatALeaderHasInherited(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h, data, other := servertest.WithTwoNodes(t, "web: ok\n")
+		h.BackUpFiles(data, "a")
+		token, err := h.Client.CreateToken(t.Context(), api.CreateToken{Name: "leaked", Scope: cluster.ScopeDeploy})
+		h.Must(err)
+		other.Agent.Disk.With(func() { other.Agent.Disk.Hang = true })
+		id := h.StartTask(h.As(token.Text), api.TaskStep{App: "blog", Volume: "data",
+			Copy: &api.CopyVolume{Action: api.CopyRestore, InPlace: true, Node: string(other.Agent.Node.ID)}})
+		h.Restart()
+		h.Must(h.Client.RevokeToken(t.Context(), token.Token.ID))
+		wantFailure(h, id, 0, "revoked")
+		for v := range h.Server.Store.State().VolumesOf("blog") {
+			if v.Copy != nil {
+				t.Errorf("%s continues", v.Operation())
+			}
+		}
+	})
+}
+
+func TestCancellingAnApplyStopsItsMigration(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		id := h.StartTask(h.Client, api.TaskStep{Project: &api.TaskProject{Project: h.Translate(`services:
+  migrate: {image: x, command: [ok]}
+  web: {image: x, depends_on: {migrate: {condition: service_completed_successfully}}}`)}})
+		h.Await("the migration runs", func() bool { return h.Agent.Running("shop-migrate") == 1 })
+		if h.WantTask(id, cluster.TaskCancelled); h.Agent.Running("shop-migrate") != 0 {
+			t.Error("the migration still runs")
+		}
+	})
+}
+
+func TestARepeatedApplySucceedsWhenTheFirstHasDoneItsWork(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		step := gatedProject(h)
+		startUntilGate(h, step)
+		plan, _ := h.Plan(step.Project.Project)
+		step.Project.IfPlan = plan.ID
+		second := h.StartTask(h.Client, step)
+		h.Agent.OpenGate("gate")
+		h.WantTask(second, cluster.TaskSucceeded)
+	})
+}
+
+func TestAnApplyStopsWhenItsUserLeavesTheProject(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h, ctx := servertest.NewHost(t), t.Context()
+		ann := h.Invite(api.CreateUser{Name: "ann", Role: cluster.RoleViewer})
+		for _, name := range []cluster.ProjectName{"shop", "other"} {
+			h.Must(servertest.ErrorOf(h.Client.CreateProject(ctx, api.CreateProject{Name: name})))
+			h.Must(servertest.ErrorOf(h.Client.SetProjectAccess(ctx, name, "ann", api.SetAccess{Role: cluster.RoleDeveloper})))
+		}
+		id, _, result := applyUntilGate(ctx, h, ann)
+		h.Must(h.Client.RemoveProjectAccess(ctx, "shop", "ann"))
+		h.WantError(<-result, cluster.KindConflict, "no longer a developer")
+		h.WantTask(id, cluster.TaskFailed)
+	})
+}
+
+func TestAClientReconnectsBeforeItHasAResponse(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h, network := servertest.NewHost(t), &link{}
+		var cut sync.Once
+		h.Proposing = func(_ *store.Store, c command.Command) error {
+			if _, begins := c.(command.AdvanceTask); begins {
+				cut.Do(func() { servertest.PassTime(time.Millisecond); network.cutFor(5 * time.Second) })
+			}
+			return nil
+		}
+		h.Restart()
+		h.Must(servertest.ErrorOf(network.client(h).ApplyProject(t.Context(), h.Translate(`services: {a: {image: x}}`), nil, nil)))
 	})
 }

@@ -27,7 +27,7 @@ func runningTasks(st *cluster.State) (ids []cluster.TaskID) {
 // runTasks drives every task to its end, until ctx ends.
 func (m *Manager) runTasks(ctx context.Context) error {
 	began := m.Store.State().Index()
-	return control.ForEach(ctx, m.Plane, cluster.Diff.TasksChanged, runningTasks, func(ctx context.Context, id cluster.TaskID) {
+	return control.ForEachAfter(ctx, m.Plane, time.Millisecond, cluster.Diff.TasksChanged, runningTasks, func(ctx context.Context, id cluster.TaskID) {
 		defer m.pruneOutputs()
 		defer m.outputOf(id).begin()
 		if t, err := m.Store.State().Task(id); err == nil && t.State == cluster.TaskRunning {
@@ -77,6 +77,9 @@ func (m *Manager) runTask(ctx context.Context, s *step) {
 		m.Log.Error("internal error during a task", "err", failure)
 		end.End, d.Error = cluster.TaskFailed, cluster.Errorf(cluster.KindInternal, "internal", "%s", control.ErrorLine(failure))
 	}
+	if t, err := m.Store.State().Task(id); err == nil && d.Error != nil && t.Token != "" && t.Step == 0 && t.Details != nil {
+		end.Discard = !s.inherited && !t.Details.Results.Changed && output.refuse(d.Error)
+	}
 	d.Inputs, d.Summary, end.By = nil, output.summary(), control.Platform()
 	end.Data, _ = m.seal(id, d) // start has sealed the same types with the same key
 	m.propose(ctx, end)
@@ -108,10 +111,13 @@ func (m *Manager) awaitLocks(ctx context.Context, r *control.Report, id cluster.
 			return true, nil
 		case t.CancelledBy != "":
 			return false, control.ErrTaskCancelled
+		case t.Token != "" && st.TokenOf(t) == nil:
+			_, err := m.actorOf(ctx, st, t)
+			return false, err
 		case ahead[0].ID != told:
 			told = ahead[0].ID
 			r.Step("Waiting for %s", ahead[0].Label())
-			r.Line("to cancel it: paas tasks cancel " + string(told))
+			r.Offer(cluster.NewFix("to cancel it", "paas tasks cancel %s", told))
 		}
 		return false, nil
 	})

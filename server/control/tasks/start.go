@@ -35,13 +35,19 @@ func (m *Manager) StartTask(ctx context.Context, in api.StartTask) (*api.TaskInf
 			return nil, err
 		}
 	}
+	f := m.outputOf(id).follow(0)
+	defer f.close()
 	if err := m.start(ctx, id, d); err != nil {
 		return nil, err
 	}
 	select {
-	case <-m.outputOf(id).begun:
+	case <-f.of.begun:
 	case <-time.After(refusalWait):
 	case <-ctx.Done():
+	}
+	f.close() // from here on, only the record can tell the caller about a failure
+	if err := f.of.refusalOr(nil); err != nil {
+		return nil, err
 	}
 	// The local state is used, because a failed read would make the forwarder send this request to the next leader.
 	info, err := m.describe(ctx, m.Store.State(), id)
@@ -94,18 +100,4 @@ func (m *Manager) start(ctx context.Context, id cluster.TaskID, d *data) (err er
 	defer cancel()
 	_, err = m.Store.Propose(ctx, c)
 	return err
-}
-
-// mayHold is false for a lock on data that the actor cannot change. A step is refused only when it runs, and until then
-// its lock would delay others, and show the actor their tasks.
-func mayHold(st *cluster.State, a rest.Actor, l cluster.TaskLock) bool {
-	develops := func(app *cluster.App) bool { return app != nil && a.May(cluster.RoleDeveloper, app.Name) }
-	switch p, err := st.FindProject(l.Project); {
-	case l.App != "":
-		return develops(st.AppWithID(l.App))
-	case err != nil: // the task creates it
-		return l.Project != "" || l.NewApp != ""
-	default:
-		return a.RoleIn(p) >= cluster.RoleDeveloper || slices.ContainsFunc(st.MembersInOrder(p.Name), develops)
-	}
 }

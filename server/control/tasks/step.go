@@ -34,6 +34,8 @@ type step struct {
 	// handled is the strongest request that the operation has seen, and response its latest response.
 	handled  request
 	response control.Cancellation
+	// denied is set if the task has lost its rights, which interrupts it.
+	denied bool
 }
 
 // request is what users have asked of a task. It never decreases.
@@ -68,12 +70,8 @@ func (s *step) newAttempt() *control.Attempt {
 func (s *step) run(term context.Context) (*api.DeployResult, error) {
 	s.handled, s.response = toContinue, control.Stopped
 	res, err := s.supervise(term)
-	for err != nil && s.requestIn(s.Store.State()) != toContinue && s.response != control.MustFinish {
-		// This changes nothing, but commits after a proposal that the operation has abandoned.
-		if !s.propose(term, command.CancelTask{By: control.Platform(), ID: s.task.ID, Interrupt: s.requestIn(s.Store.State()) == toInterrupt}) {
-			return nil, err
-		}
-		s.cancel(term)
+	for err != nil && !s.denied && s.requestIn(s.Store.State()) != toContinue && s.response != control.MustFinish {
+		s.cancelAgain(term)
 		if s.response == control.Stopped {
 			err = control.ErrTaskCancelled
 			break
@@ -83,10 +81,23 @@ func (s *step) run(term context.Context) (*api.DeployResult, error) {
 		}
 		res, err = s.supervise(term)
 	}
+	if err != nil && s.denied {
+		if s.cancelAgain(term); s.response == control.AlreadyDone {
+			return res, nil
+		}
+	}
 	if cleanUp := s.operation().CleanUp; err != nil && cleanUp != nil {
 		s.undo(term, func(ctx context.Context, a *control.Attempt) error { return cleanUp(ctx, a, err) })
 	}
 	return res, err
+}
+
+// cancelAgain is cancel after the operation has returned.
+func (s *step) cancelAgain(term context.Context) {
+	// This changes nothing, but commits after a proposal that the operation has abandoned.
+	if s.propose(term, command.AdvanceTask{By: control.Platform(), ID: s.task.ID, Step: -1}) {
+		s.cancel(term)
+	}
 }
 
 // cancel passes the users' request to the operation.
@@ -94,6 +105,7 @@ func (s *step) cancel(term context.Context) {
 	before := s.response
 	s.handled = s.requestIn(s.Store.State())
 	s.undo(term, func(ctx context.Context, a *control.Attempt) (err error) {
+		a.Interrupted = s.handled != toCancel
 		s.response, err = s.operation().Cancel(ctx, a)
 		return err
 	})
@@ -149,7 +161,7 @@ func (s *step) watch(ctx, term context.Context) error {
 		if _, err := s.check(term, st); err != nil {
 			return err
 		}
-		if s.response == control.MustFinish && deadline.IsZero() {
+		if s.response == control.MustFinish && s.handled == toCancel && deadline.IsZero() {
 			deadline = time.Now().Add(finishTime)
 		} else if !deadline.IsZero() && time.Now().After(deadline) {
 			return cluster.Conflict("task", "the task no longer waits for its work").
@@ -175,17 +187,12 @@ func (s *step) check(term context.Context, st *cluster.State) (rest.Actor, error
 	if !exists {
 		return rest.Actor{}, cluster.Conflict("destroying", "app %s was destroyed meanwhile", app)
 	}
-	if t.Token == "" {
-		return rest.ActorFrom(control.AsPlatform(term)), nil
+	actor, err := s.actorOf(term, st, t)
+	if _, route, _ := s.data.Inputs[s.index].Describe(); err == nil { // addStep has validated it
+		err = route.Allow(actor, app)
 	}
-	token := st.TokenOf(t, time.Now())
-	if token == nil {
-		return rest.Actor{}, cluster.Conflict("task", "the task was stopped").Because("the session or token that started it was revoked").
-			WithHint("a deployment that has begun continues; start the rest again")
-	}
-	actor := s.config.Actor(st, token)
-	_, route, err := s.data.Inputs[s.index].Describe()
-	return actor, cmp.Or(err, route.Allow(actor, app))
+	s.denied = err != nil
+	return actor, err
 }
 
 // repeat calls the operation, and again while it is unavailable because of a leader change.

@@ -128,6 +128,9 @@ func TestBadTasksAreRefused(t *testing.T) {
 				t.Errorf("%+v: %v", step, err)
 			}
 		}
+		if all, err := h.Client.RecentTasks(t.Context()); len(all) > 0 || err != nil {
+			t.Errorf("the refusals have left %+v, %v", all, err)
+		}
 	})
 }
 
@@ -147,8 +150,9 @@ func TestATaskWithACycleOfServicesEnds(t *testing.T) {
 func TestOnlyRecentTasksAreKept(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
 		h := servertest.NewHost(t)
-		for range 60 {
-			_, _ = h.Client.StartTask(t.Context(), api.StartTask{Steps: []api.TaskStep{{App: "missing", Sample: true}}})
+		h.CreateApp("blog")
+		for range 52 {
+			h.WantTask(h.StartTask(h.Client, api.TaskStep{App: "blog", Sample: true}), cluster.TaskFailed) // the stub needs a Procfile
 		}
 		if n := len(slices.Collect(h.Server.Store.State().Snapshot().State().Tasks())); n != 50 {
 			t.Errorf("a snapshot has %d tasks", n)

@@ -66,7 +66,7 @@ func cancelUpgrade(ctx context.Context, a *control.Attempt) (control.Cancellatio
 		return control.CancelUnchanged(ctx, a)
 	case action == api.UpgradeBegin && isReplicating(a):
 		return control.AlreadyDone, nil
-	case action == api.UpgradeExtend && len(a.Results().Deployments) > 0:
+	case action == api.UpgradeExtend && (a.Results().Did("service.extended") || len(a.Results().Deployments) > 0):
 		return control.MustFinish, nil
 	}
 	return control.Stopped, nil

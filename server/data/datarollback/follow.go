@@ -62,7 +62,7 @@ func reportPhase(st *cluster.State, report *control.Report, app *cluster.App) {
 			}
 			if v := st.SwapSource(r, owner, swap); v != nil && v.Copy != nil {
 				report.Step("Restoring the data while %s keeps running", app.Name)
-				report.Line("to cancel: " + v.CancelAdvice())
+				report.Offer(cluster.Fix{Text: "to cancel", Command: v.CancelAdvice()})
 				break
 			}
 		}

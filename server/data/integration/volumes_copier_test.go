@@ -4,7 +4,6 @@ package integration
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -62,10 +61,10 @@ func changeLeader(p *servertest.PendingCopy) {
 	p.Other.Server = p.Host.Server
 	p.Other.StartAgent()
 	p.Host.T.Cleanup(p.Other.StopAgent)
+	p.Interrupt() // the server has another port now, so the client can neither follow its task nor cancel it
 	p.Host.Await("the request ends", func() bool { return len(p.Result) > 0 })
-	// A server that stops may close the connection before its response. The CLI explains that case.
-	if e, _ := errors.AsType[*cluster.Error](<-p.Result); e == nil || e.Code != "broken" && !strings.Contains(e.Message, "continues") {
-		p.Host.T.Errorf("the request ended with %v", e)
+	if err := <-p.Result; !cluster.HasCode(err, api.CodeTaskContinues) {
+		p.Host.T.Errorf("the request ended with %v", err)
 	}
 }
 

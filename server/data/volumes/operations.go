@@ -3,7 +3,6 @@ package volumes
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"paas/api"
 	"paas/cluster"
@@ -61,6 +60,12 @@ func (m *Manager) copyInTask(ctx context.Context, a *control.Attempt) (*api.Depl
 	if err != nil {
 		return nil, err
 	}
+	return reportCopy(a, *copied), nil
+}
+
+// reportCopy reports the result of a copy that no attempt has followed to its end.
+func reportCopy(a *control.Attempt, copied cluster.CopyResult) *api.DeployResult {
+	in, volume := a.Step.Copy, a.Step.Volume
 	text := fmt.Sprintf("volume %s contains a copy of %s", copied.Volume, volume)
 	if in.InPlace {
 		text = fmt.Sprintf("volume %s is restored; its old data is kept, and --in-place --from %s brings it back", volume, copied.Volume)
@@ -69,13 +74,14 @@ func (m *Manager) copyInTask(ctx context.Context, a *control.Attempt) (*api.Depl
 	}
 	res := &api.DeployResult{App: a.App}
 	a.Report.Done(text, res)
-	return res, nil
+	return res
 }
 
 // cancelCopy frees the volume at once if its data is already replaced, because the user may want to undo that.
 func cancelCopy(ctx context.Context, a *control.Attempt) (control.Cancellation, error) {
 	_, err := control.CancelWork(ctx, a)
-	if slices.ContainsFunc(a.Results().Copies, func(c cluster.CopyResult) bool { return c.Ended && c.Failure == "" }) {
+	if all := a.Results().Copies; len(all) > 0 && all[0].Ended && all[0].Failure == "" {
+		reportCopy(a, all[0])
 		return control.AlreadyDone, err
 	}
 	return control.Stopped, err

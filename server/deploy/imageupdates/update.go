@@ -21,7 +21,7 @@ import (
 
 const operationName = "image_update"
 
-// backupRetryTime is how long a failed backup is repeated, because nobody is there to start the update again.
+// backupRetryTime is how long a failed backup is repeated, because no user would start the update again.
 const backupRetryTime = time.Minute
 
 // operation backs up an app's data, and deploys the image of its update in progress.

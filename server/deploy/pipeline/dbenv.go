@@ -111,7 +111,7 @@ func (p Pipeline) addDatabaseVariables(r *control.Report, app *cluster.App, a *r
 	}
 	maps.Copy(sealed, a.Defaults)
 	a.Defaults = sealed
-	r.Line(fmt.Sprintf("%s are derived from %s, which a link sets; to turn that off: paas config set %s=off -a %s",
-		variables, dbenv.Source, dbenv.Setting, app.Name))
+	r.Offer(cluster.NewFix(fmt.Sprintf("%s are derived from %s, which a link sets; to turn that off", variables, dbenv.Source),
+		"paas config set %s=off -a %s", dbenv.Setting, app.Name))
 	return nil
 }

@@ -1,8 +1,6 @@
 package pipeline
 
 import (
-	"fmt"
-
 	"paas/builder"
 	"paas/builder/detect"
 	"paas/cluster"
@@ -23,6 +21,6 @@ func addJDBCDefault(st *cluster.State, r *control.Report, app *cluster.App, made
 	}
 	made.Env = cluster.CloneConfig(made.Env)
 	made.Env[jdbc.Source] = jdbc.DefaultSource
-	r.Line(fmt.Sprintf("JDBC_DATABASE_* and SPRING_DATASOURCE_* are derived from %s; to turn that off: paas config set %s=off -a %s",
-		jdbc.DefaultSource, jdbc.Source, app.Name))
+	r.Offer(cluster.NewFix("JDBC_DATABASE_* and SPRING_DATASOURCE_* are derived from "+jdbc.DefaultSource+"; to turn that off",
+		"paas config set %s=off -a %s", jdbc.Source, app.Name))
 }

@@ -25,9 +25,7 @@ func (s *service) operations() []control.Operation {
 		control.Releasing("image", DescribeDeployment, func(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
 			return s.DeployImage(ctx, a.App, *a.Step.Image, a.Report.Send)
 		}),
-		control.Releasing("promote", DescribeDeployment, func(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
-			return s.Promote(ctx, a.App, *a.Step.Promote, a.Report.Send)
-		}),
+		control.Releasing("promote", DescribeDeployment, s.promoteInTask),
 		control.Releasing("rebuild", control.Titled("rebuild %s"), func(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
 			return s.Rebuild(ctx, a.App, api.Rebuild{}, a.Report.Send)
 		}),
@@ -46,6 +44,18 @@ func DescribeDeployment(s control.Step) string {
 		return fmt.Sprintf("promote %s to %s", s.Promote.From, s.App)
 	}
 	return fmt.Sprintf("deploy %s", s.App)
+}
+
+// promoteInTask promotes the same release in each attempt, even if its source gets another one.
+func (s *service) promoteInTask(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
+	in := *a.Step.Promote
+	if from := s.Store.State().LookupApp(in.From); in.Release == 0 && !a.Load(&in.Release) && from != nil {
+		in.Release = from.Current
+		if err := a.Save(ctx, in.Release); err != nil {
+			return nil, err
+		}
+	}
+	return s.Promote(ctx, a.App, in, a.Report.Send)
 }
 
 func (s *service) rollBackInTask(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {

@@ -34,7 +34,8 @@ func (m *Manager) operations() []control.Operation {
 			if err := followEarlierAttempts(ctx, a); err != nil {
 				return nil, err
 			}
-			return nil, m.Promote(ctx, a.Report, *a.Step.PromoteProject)
+			in := *a.Step.PromoteProject
+			return nil, finish(a, m.Promote(ctx, a.Report, in), fmt.Sprintf("%s runs the images of %s", in.To, in.From))
 		},
 		Cancel: control.CancelWork,
 	}}
@@ -52,11 +53,20 @@ func followEarlierAttempts(ctx context.Context, a *control.Attempt) error {
 	return cmp.Or(err, a.MayRepeat())
 }
 
+// finish returns err, and reports the result if that is nil.
+func finish(a *control.Attempt, err error, result string) error {
+	if err == nil {
+		a.Report.Done(result, nil)
+	}
+	return err
+}
+
 func isCloned(a *control.Attempt) bool { return a.Results().Did("project.cloned") }
 
 func (m *Manager) cloneInTask(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
+	result := fmt.Sprintf("project %s is running", targetOf(m.Store.State(), a.Step))
 	if isCloned(a) {
-		return nil, nil
+		return nil, finish(a, nil, result)
 	}
 	if err := followEarlierAttempts(ctx, a); err != nil {
 		return nil, err
@@ -65,7 +75,7 @@ func (m *Manager) cloneInTask(ctx context.Context, a *control.Attempt) (*api.Dep
 	if a.Results().Changed { // the rest of the accepted plan has another ID
 		in.IfPlan = ""
 	}
-	return nil, m.Clone(ctx, a.Report, in)
+	return nil, finish(a, m.Clone(ctx, a.Report, in), result)
 }
 
 func cancelClone(ctx context.Context, a *control.Attempt) (control.Cancellation, error) {
@@ -96,5 +106,8 @@ func (m *Manager) removeCancelledClone(ctx context.Context, a *control.Attempt, 
 	if err == nil && keeps {
 		a.Report.Warn(fmt.Sprintf("%s is destroyed, but its volumes are kept, because they may have new data", p.Name))
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return m.Until(ctx, func(st *cluster.State) (bool, error) { return !beingDestroyed(st, p.Name), nil }) // so that the name is free
 }
