@@ -22,6 +22,8 @@ import (
 var withoutPage = map[string]string{
 	"they are for programs: git, Grafana, forges, CI jobs, joining hosts and monitors": `healthz metrics get-openapi list-routes
 		git-* prometheus-* receive-hook exchange-id-token join check-join`,
+	"they serve a CLI after Ctrl-C or a lost connection; a task's page shows its progress and result": `list-recent-tasks
+		watch-task interrupt-task`,
 	"they log the CLI in, or open the dashboard from it":                                                       "start-device get-device-token create-login-link",
 	"they stream between a replica and the user's machine; the Terminal and One-off jobs pages cover the rest": "copy connect run",
 	"they produce a file for the CLI; the Backups page sets up scheduled backups":                              "backup export export-project",

@@ -205,9 +205,6 @@ func (in *Invocation) Report(res *api.DeployResult, took time.Duration) error {
 	return nil
 }
 
-// ErrWaited ends a wait early without a failure.
-var ErrWaited = api.ErrDetached
-
 // TaskFlags returns WaitFlags without --detach, for work that stops when the user no longer waits.
 func TaskFlags(own ...cli.Flag) []cli.Flag {
 	return slices.DeleteFunc(WaitFlags(own...), func(f cli.Flag) bool { return f.Names()[0] == "detach" })

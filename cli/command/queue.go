@@ -26,11 +26,11 @@ func (in *Invocation) InTurn(ctx context.Context,
 	defer cancel(nil)
 	asking, answered := context.WithCancel(waiting)
 	var telling sync.WaitGroup
-	telling.Go(func() { in.reportQueue(asking, func() { cancel(ErrWaited) }) })
+	telling.Go(func() { in.reportQueue(asking, func() { cancel(api.ErrDetached) }) })
 	res, err := change(waiting)
 	answered()
 	telling.Wait()
-	if err != nil && context.Cause(waiting) == ErrWaited {
+	if err != nil && context.Cause(waiting) == api.ErrDetached {
 		return nil, display.TimedOut(in.Duration("timeout"), "the change to "+string(in.App)+" timed out in the queue and was not applied",
 			"see the operation ahead of it: paas status -a "+string(in.App))
 	}

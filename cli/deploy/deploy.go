@@ -142,12 +142,12 @@ func (d *Rollout) Run(ctx context.Context, report func(api.Progress),
 		if p.Result != nil && p.Result.Deployment != "" {
 			d.Begun = p.Result
 			if d.Bool("detach") {
-				cancel(command.ErrWaited)
+				cancel(api.ErrDetached)
 			}
 		}
 	})
 	d.Result = res
-	if context.Cause(ctx) == command.ErrWaited {
+	if context.Cause(ctx) == api.ErrDetached {
 		d.Result, err = d.Begun, nil
 	}
 	return err

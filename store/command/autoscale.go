@@ -104,7 +104,7 @@ func checkManualScaling(app *cluster.App, t cluster.ProcessType, n int) error {
 	}
 	return cluster.Conflict("autoscaled", "%s was not scaled to %d", t, n).
 		Because("it is autoscaled between %d and %d replicas", policy.Min, policy.Max).
-		WithFixes(cluster.NewFix(fmt.Sprintf("%s", least), "paas autoscale set %s %s -a %s", t, limits, app.Name),
+		WithFixes(cluster.NewFix(least, "paas autoscale set %s %s -a %s", t, limits, app.Name),
 			cluster.NewFix("to scale it manually", "paas autoscale off %s -a %s", t, app.Name))
 }
 
