@@ -10,12 +10,6 @@ import (
 	"paas/api/mesh"
 )
 
-// What shells end with for commands that are not there, or that may not be run.
-const (
-	exitNotExecutable = 126
-	exitNotFound      = 127
-)
-
 // refusedCommand reads what the engine says of a command that it could not start;
 // 0 means that this is about something else. The engine has no code for it. Seen:
 //
@@ -28,9 +22,9 @@ func refusedCommand(said string) (exit int, why string) {
 	}
 	switch {
 	case strings.Contains(said, "executable file not found"), strings.Contains(said, "no such file or directory"):
-		return exitNotFound, "not found in the image"
+		return mesh.ExitNotFound, "not found in the image"
 	case strings.Contains(said, "permission denied"):
-		return exitNotExecutable, "not executable"
+		return mesh.ExitNotExecutable, "not executable"
 	}
 	return 0, ""
 }
@@ -38,7 +32,7 @@ func refusedCommand(said string) (exit int, why string) {
 // tellRefused tells a caller why the command did not start, as a shell would.
 func tellRefused(ctx context.Context, t mesh.Terminal, command []string, exit int, why string) (int, error) {
 	text := fmt.Sprintf("paas: %s: command %s\r\n", oneLine(command[0]), why)
-	return exit, t.Send(ctx, mesh.Frame{Kind: mesh.FrameStderr, Data: []byte(text)})
+	return exit, t.Send(ctx, mesh.Frame{Kind: mesh.FrameStderr, Data: []byte(text), Code: exit})
 }
 
 // refusalHead is how an engine begins to say, in a command's own output, that it

@@ -2,7 +2,10 @@ package calls
 
 import (
 	"bytes"
+	"context"
 	"testing"
+
+	"paas/api/mesh"
 )
 
 func TestRefusedCommandsAreToldAsShellsDo(t *testing.T) {
@@ -39,5 +42,24 @@ func TestOnlyTheEnginesWordsAreHeldBack(t *testing.T) {
 		if out.String() != c.out || string(h.held) != c.held {
 			t.Errorf("%q: passed %q, held %q", c.parts, out.String(), h.held)
 		}
+	}
+}
+
+type lastFrame struct {
+	mesh.Terminal
+	frame mesh.Frame
+}
+
+func (l *lastFrame) Send(_ context.Context, f mesh.Frame) error {
+	l.frame = f
+	return nil
+}
+
+func TestARefusalHasACodeAndTheTextThatReleasedClientsRead(t *testing.T) {
+	var got lastFrame
+	exit, why := refusedCommand(`OCI runtime exec failed: exec: "nope": executable file not found`)
+	_, err := tellRefused(t.Context(), &got, []string{"nope"}, exit, why)
+	if f := got.frame; err != nil || f.Code != mesh.ExitNotFound || string(f.Data) != "paas: nope: command not found in the image\r\n" {
+		t.Errorf("code %d, text %q, %v", f.Code, f.Data, err)
 	}
 }

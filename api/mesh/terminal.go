@@ -63,9 +63,15 @@ const (
 	FrameResize            // Rows, Cols
 	FrameSignal            // Data is the name: "INT", "TERM"
 	FrameStdout            // Data; command to caller
-	FrameStderr            // Data
+	FrameStderr            // Data; with a Code, it is the agent's explanation of a command that did not start
 	FrameExit              // Code; last
 	FrameError             // Error; last
+)
+
+// The codes of a command that did not start. They are the exit codes that shells use.
+const (
+	ExitNotExecutable = 126
+	ExitNotFound      = 127
 )
 
 // Frame is one message of a terminal, CBOR on the wire.

@@ -168,8 +168,11 @@ func (t *Terminal) Recv(ctx context.Context) (mesh.Frame, error) {
 // the user.
 var initRE = cluster.Pattern(`^\[FATAL tini \(\d+\)\] exec .* failed: ([A-Z][A-Za-z ]*)\r?\n$`)
 
-// refusedRE matches the agent's message about a command that a running replica does not have.
-var refusedRE = cluster.Pattern(`^paas: .*: command (not found in the image|not executable)\r?\n$`)
+// formerRefusalRE matches the message of released agents about a command that did not start. Their frames have no code.
+var formerRefusalRE = cluster.Pattern(`^paas: .*: command (not found in the image|not executable)\r?\n$`)
+
+// startErrors has the reason for each code of a command that did not start, in the words of the init.
+var startErrors = map[int]string{mesh.ExitNotFound: "No such file or directory", mesh.ExitNotExecutable: "Permission denied"}
 
 // initErrorPrefix begins the init's own message about it. The rest may come later.
 const initErrorPrefix = "[FATAL tini ("
@@ -180,6 +183,10 @@ func (t *Terminal) Send(_ context.Context, f mesh.Frame) error {
 	switch f.Kind {
 	case mesh.FrameStdout:
 	case mesh.FrameStderr:
+		if why := startErrors[f.Code]; why != "" {
+			t.Missing = why
+			return nil
+		}
 		w = t.err
 	default:
 		return nil
@@ -210,9 +217,11 @@ func parseStartError(said []byte) string {
 	if m := initRE().FindSubmatch(said); m != nil {
 		return string(m[1])
 	}
-	if m := refusedRE().FindSubmatch(said); m != nil {
-		return map[string]string{"not found in the image": "No such file or directory",
-			"not executable": "Permission denied"}[string(m[1])]
+	if m := formerRefusalRE().FindSubmatch(said); m != nil {
+		if string(m[1]) == "not executable" {
+			return startErrors[mesh.ExitNotExecutable]
+		}
+		return startErrors[mesh.ExitNotFound]
 	}
 	return ""
 }

@@ -44,3 +44,14 @@ func TestMissingCommandGetsAnExplanation(t *testing.T) {
 		t.Errorf("a program's own words were taken for the init's: %q", out.String())
 	}
 }
+
+func TestTheCodeOfAFrameTellsThatACommandDidNotStart(t *testing.T) {
+	for code, want := range map[int]string{0: "", mesh.ExitNotFound: "No such file or directory", mesh.ExitNotExecutable: "Permission denied"} {
+		var out bytes.Buffer
+		tm := &Terminal{out: &out, err: &out}
+		err := tm.Send(t.Context(), mesh.Frame{Kind: mesh.FrameStderr, Data: []byte("any words\n"), Code: code})
+		if err != nil || tm.Missing != want || (out.Len() > 0) != (code == 0) {
+			t.Errorf("code %d: missing %q, shown %q, %v", code, tm.Missing, out.String(), err)
+		}
+	}
+}
