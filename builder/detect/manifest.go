@@ -243,20 +243,24 @@ func readProcess(t tomlTable, key string) ProcessSettings {
 		t.decodeAs(key, schema.Find(schema.Process(), "command"), &p)
 		return p
 	}
-	s := t.table(key)
+	return readProcessTable(t.table(key), cluster.ProcessType(key))
+}
+
+func readProcessTable(s tomlTable, name cluster.ProcessType) ProcessSettings {
+	p := ProcessSettings{line: lineOf(s.r.lines, s.path)}
 	values := s.decode(schema.Process(), &p)
 	p.NoInit = values["init"] == false
 	if s.has("check") {
 		p.Check = readCheck(s.table("check"))
 	}
 	if s.has("autoscale") {
-		p.Autoscale = readAutoscale(s, cluster.ProcessType(key))
+		p.Autoscale = readAutoscale(s, name)
 	}
 	if s.has("traffic") {
-		p.Traffic = readTraffic(s, cluster.ProcessType(key))
+		p.Traffic = readTraffic(s, name)
 	}
 	timeout, _ := values["timeout"].(time.Duration)
-	p.Job = readJob(s, cluster.ProcessType(key), p, timeout)
+	p.Job = readJob(s, name, p, timeout)
 	return p
 }
 

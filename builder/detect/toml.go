@@ -26,6 +26,10 @@ const (
 type tomlReader struct {
 	lines map[string]int
 	err   *cluster.Error
+	// key is the path of the key that err is about.
+	key string
+	// embedded is set if the values come from another file, whose reader adds the position to err.
+	embedded bool
 }
 
 // tomlTable is one table of the document.
@@ -71,8 +75,11 @@ func errorLine(text string, at toml.Position) int {
 func (t tomlTable) fail(key, format string, args ...any) *cluster.Error {
 	path := join(t.path, key)
 	e := FailedAt(ManifestFile, lineOf(t.r.lines, path), "%s", fmt.Sprintf(format, args...))
+	if t.r.embedded {
+		e = Failed(ManifestFile, format, args...)
+	}
 	if t.r.err == nil {
-		t.r.err = e
+		t.r.err, t.r.key = e, path
 	}
 	return e
 }

@@ -11,8 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/BurntSushi/toml"
-
 	"paas/api"
 	"paas/builder/detect"
 	"paas/builder/schema"
@@ -225,46 +223,27 @@ func (s *service) readManaged() {
 	}
 }
 
-// manifest reads settings with the parser of paas.toml. It returns empty settings if it refuses them.
+// manifest reads settings with the parser of paas.toml. The result lacks those that it refuses.
 func (s *service) manifest(key string, t cluster.ProcessType, settings map[string]any) *detect.Manifest {
-	process, deploy := map[string]any{}, map[string]any{}
-	for name, value := range settings {
-		if slices.Contains(schema.Names(schema.Deploy()), name) {
-			deploy[name] = value
-		} else {
-			process[name] = value
-		}
-	}
 	if len(settings) == 0 {
 		return &detect.Manifest{}
 	}
-	text, err := toml.Marshal(map[string]any{"process": map[string]any{string(t): process}, "deploy": deploy})
-	var m *detect.Manifest
-	if err == nil {
-		m, err = detect.ParseManifest(text)
+	m, name, e := detect.ParseEmbedded(t, settings)
+	if e == nil {
+		return m
 	}
-	if e, ours := errors.AsType[*cluster.Error](err); ours {
-		message := strings.NewReplacer("process."+string(t)+".", "", "deploy.", "").Replace(tomlPlaceRE().ReplaceAllString(e.Message, ""))
-		for _, name := range slices.Sorted(maps.Keys(settings)) {
-			if strings.Contains(message, name) || len(settings) == 1 {
-				// The other settings may be invalid too. Those of a job always are without its schedule.
-				if name != "schedule" && slices.Contains(nonWordRE().Split(message, -1), name) {
-					others := maps.Clone(settings)
-					delete(others, name)
-					m = s.manifest(key, t, others)
-				}
-				key += "." + name
-				break
-			}
+	if _, known := settings[name]; known {
+		// The other settings may be invalid too. Those of a job always are without its schedule.
+		if name != "schedule" {
+			others := maps.Clone(settings)
+			delete(others, name)
+			m = s.manifest(key, t, others)
 		}
-		s.accept(key, invalid("%s", message).Because("%s", e.Reason).WithHint("see the values: paas help paas.toml"))
-	} else {
-		s.accept(key, err)
+		key += "." + name
 	}
+	s.accept(key, invalid("%s", e.Message).Because("%s", e.Reason).WithFix("see the values", "paas help paas.toml"))
 	return cmp.Or(m, &detect.Manifest{})
 }
-
-var tomlPlaceRE = cluster.Pattern(`^paas\.toml( line [0-9]+)?: `)
 
 // readPushedProcesses translates x-paas.processes.
 func (s *service) readPushedProcesses() {

@@ -114,6 +114,8 @@ func TestKeysAreTranslatedNotedOrRefused(t *testing.T) {
 		"deploy: {replicas: 3, resources: {limits: {memory: 1g, cpus: '2'}}}":           {"replicas:{main:3}", "memory_bytes:1073741824", "limits.cpus: ignored"},
 		"x-paas: {autoscale: {max: 4}, release: bin/migrate, domains: [A.example.com]}": {"autoscale:{web:{min:1,max:4", "release:{command:[bin/migrate]", "host:a.example.com"},
 		"x-paas: {memory: lots}":                                                        {"refused compose.yaml:4 a x-paas.memory: memory must be a memory size"},
+		"x-paas: {check: {path: deploy.txt}}":                                           {"refused compose.yaml:4 a x-paas.check: health check path", "deploy.txt"},
+		"x-paas: {cpu: 1, traffic: {cpu: 1}}":                                           {"refused compose.yaml:4 a x-paas.traffic: unknown key"},
 		"x-paas: {domain: x}":                                                           {"refused compose.yaml:4 a x-paas.domain: unknown key"},
 		"x-paas: {schedule: '@daily'}":                                                  {"job:{cron:@daily", "!once"},
 		"restart: 'no'":                                                                 {"restart:no"},

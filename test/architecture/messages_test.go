@@ -29,10 +29,9 @@ var messageReaders = map[string]string{
 	"cluster/alert_rules.go":            "it fills in a template",
 	"ui/deploys/releases.go":            "it looks for a commit's hash",
 
-	"project/apply.go":             "it only avoids repeating words",
-	"ui/health/health.go":          "it only avoids repeating words",
-	"server/git/gitssh/bridge.go":  "it only calls a token a key",
-	"project/compose/extension.go": "it shows the errors of paas.toml for x-paas",
+	"project/apply.go":            "it only avoids repeating words",
+	"ui/health/health.go":         "it only avoids repeating words",
+	"server/git/gitssh/bridge.go": "it only calls a token a key",
 }
 
 func TestNoDecisionDependsOnTheWordsOfAMessage(t *testing.T) {
