@@ -98,12 +98,12 @@ func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redac
 			if err := cluster.ValidateConfigKey(key); err != nil {
 				return nil, err // no value would mend it
 			}
-			hint := "try: paas config set " + key + "=VALUE"
+			fixes := cluster.Fixes{cluster.NewFix("try", "paas config set %s=VALUE", key)}
 			if len(words) > 1 && cluster.AppName(key).Validate() == nil {
-				hint += "\nor, if it is an app: paas config set KEY=VALUE -a " + key
+				fixes = append(fixes, cluster.NewFix("or, if it is an app", "paas config set KEY=VALUE -a %s", key))
 			}
 			return nil, cluster.Invalid("config", "%s is invalid", format.OneLine(key)).
-				Because("expected KEY=VALUE").WithHint(hint)
+				Because("expected KEY=VALUE").WithFixes(fixes...)
 		}
 		if err := cluster.ValidateConfigKey(key); err != nil {
 			return nil, err

@@ -62,7 +62,8 @@ func noQuantity(word string, rest []string) error {
 	case typed && len(rest) > 0 && isNumber(rest[0]):
 		return cluster.Invalid("scale", "missing number of replicas for %s", word).WithFix("did you mean", "paas scale %s=%s", word, rest[0])
 	case typed && len(rest) > 0 && scaleRE().MatchString(rest[0]) && cluster.AppName(word).Validate() == nil:
-		hint += "\nto select an app, use: -a " + word
+		return cluster.Invalid("scale", "missing number of replicas for %s", word).
+			WithFixes(cluster.Fix{Text: hint}, command.SelectApp(cluster.AppName(word)))
 	case !typed:
 		return cluster.Invalid("scale", "invalid number of replicas in %q", word).WithHint(hint)
 	}

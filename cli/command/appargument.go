@@ -135,19 +135,30 @@ func (in *Invocation) hintApp(ctx context.Context, err error) error {
 		return display.AsError(in.withEquivalent(unknown, append(slices.Clone(in.line.Path), in.line.appArg))).
 			Because("it is not the name of an app either")
 	}
-	if in.Verb.Needs < NeedsApp || in.Source == "--app" || strings.Contains(e.Hint, "-a ") {
+	if in.Verb.Needs < NeedsApp || in.Source == "--app" {
 		return err
 	}
 	app := in.argumentApp(ctx)
-	if app == "" {
+	if app == "" || selectsApp(e.AllFixes(), app) {
 		return err
 	}
-	hint := "to select an app, use: -a " + string(app) // the rest of the line may hold secrets
+	fix := SelectApp(app) // the rest of the line may hold secrets
 	if len(in.Args) == 1 {
-		hint = "if you meant the app: " + appLine(in.Verb, in.Args)
+		fix = cluster.NewFix("if you meant the app", "%s", appLine(in.Verb, in.Args))
 	}
-	if e.Hint != "" {
-		hint = e.Hint + "\n" + hint
-	}
-	return e.WithHint(hint)
+	return e.WithFixes(append(e.AllFixes(), fix)...)
+}
+
+// SelectApp returns the fix for an app that was passed as an argument.
+func SelectApp(app cluster.AppName) cluster.Fix {
+	return cluster.FlagFix("to select an app, use", "app="+string(app))
+}
+
+// selectsApp reports whether one of the fixes already selects app.
+func selectsApp(fixes cluster.Fixes, app cluster.AppName) bool {
+	return fixes.OfferFlag("app") || slices.ContainsFunc(fixes, func(f cluster.Fix) bool {
+		words := f.Words()
+		at := slices.Index(words, "-a") + 1
+		return at > 0 && at < len(words) && words[at] == string(app)
+	})
 }

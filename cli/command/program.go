@@ -197,7 +197,7 @@ func appFlagHint(a ParsedLine) string {
 		return ""
 	}
 	if len(a.Args) > a.Verb.Takes.Max+1 || a.names("app") {
-		return "\nto select an app, use: -a APP"
+		return "\nto select an app, use: --app APP"
 	}
 	return "\nselect the app with -a: " + appLine(a.Verb, a.Args)
 }
