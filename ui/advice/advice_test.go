@@ -67,6 +67,15 @@ func TestACommandAtTheEndOfAWarningBecomesAPage(t *testing.T) {
 	}
 }
 
+func TestAPrintedFixGetsTheSameLinkAsItsData(t *testing.T) {
+	for _, f := range []cluster.Fix{cluster.NewFix("list them", "paas releases -a shop"), cluster.Details("", "paas events -a shop"),
+		cluster.Details("it failed", "paas help compose"), cluster.Details("it has no page", "paas nothing")} {
+		if got, want := markdown(ofText(f.String())), markdown(Of(cluster.Fixes{f})); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestOtherTextIsKept(t *testing.T) {
 	for _, text := range []string{"", "paas sets PORT; remove it", "it failed: paas sets PORT", "untrack it: git rm -r --cached DIR",
 		"add this key:\n\nssh-ed25519 AAAA paas shop", "deploy it: git push paas main"} {
