@@ -238,7 +238,9 @@ var routineActions = []string{"alert.fires", "alert.ended", "autoscale.changed",
 	"port.", "run.", "service.revealed", "token.expired", "user.login",
 	"user.wrongcode"}
 
-// fingerprint changes when the state changes in a way that matters for a restore.
+// fingerprint changes when the state changes in a way that matters for a restore. Events are only the signal that
+// something has changed, so a new kind of record needs no code here. A missed signal delays a backup by at most
+// statebackup.Every.
 func fingerprint(st *cluster.State) string {
 	var last uint64
 	for e := range st.EventsSince(0) {

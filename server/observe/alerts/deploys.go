@@ -39,7 +39,9 @@ func deployFailed(st *cluster.State, app cluster.AppName) bool {
 	return open.Any()
 }
 
-// pendingDeploys returns the oldest successful deployments that t has yet to receive.
+// pendingDeploys returns the oldest successful deployments that t has yet to receive. It subscribes to the events
+// because they give each success a fixed position: a deployment's own index moves with later changes, which would repeat
+// the message. The content comes from the records of the release and the deployment.
 func pendingDeploys(st *cluster.State, t *cluster.AlertTarget, now time.Time) (all []notify.Deploy) {
 	if !t.Deploys {
 		return nil
