@@ -133,6 +133,8 @@ func (a *AppInfo) StatusText() string {
 		if a.Build != nil && a.Build.Queued {
 			return "build queued"
 		}
+	case AppHasFailedBuild:
+		return a.Build.FailureText()
 	case AppHasFailedRelease:
 		return fmt.Sprintf("%s %s", a.Last.Release, a.Last.FailureText())
 	case AppHasNoRelease:

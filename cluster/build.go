@@ -41,6 +41,14 @@ type Build struct {
 // Settled reports whether b has ended, and no leader will run it again.
 func (b *Build) Settled() bool { return b.State.Ended() && !b.Resumable }
 
+// FailureText names the step at which a failed build ended. b may be nil.
+func (b *Build) FailureText() string {
+	if b != nil && b.Cause == CauseRehearsal {
+		return "rehearsal failed"
+	}
+	return "build failed"
+}
+
 // Builder is the node on which a build runs for one architecture.
 type Builder struct {
 	Arch string `json:"arch,omitempty"`

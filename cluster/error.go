@@ -55,6 +55,7 @@ type Cause string
 const (
 	CauseNoStartCommand Cause = "no_start_command"
 	CauseUnknownAppType Cause = "unknown_app_type"
+	CauseRehearsal      Cause = "rehearsal" // the image was built, but its release did not pass the required rehearsal
 )
 
 // CauseOf returns the cause of the first Error in err's chain, or "".

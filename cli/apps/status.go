@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/api/paging"
 	"paas/cli/command"
 	"paas/cli/deploy"
 	"paas/cli/display"
@@ -66,9 +67,36 @@ func showStatus(ctx context.Context, in *command.Invocation) error {
 			}
 			fields = append(fields, [2]string{"Disk", o.State(g, low.Node+" "+low.Path+" "+o.Value(low.Describe()))})
 		}
+		if s.Leader != "" { // otherwise the health of apps is unknown too
+			fields = append(fields, unhealthyFields(ctx, o, in.Client)...)
+		}
 		o.Fields(append(fields, observe.AlertFields(o, s.Alerts)...))
 		o.Next("paas apps", "paas nodes")
 	})
+}
+
+// maxUnhealthyApps limits the apps of each class in the status of the cluster.
+const maxUnhealthyApps = 5
+
+// unhealthyFields names the failing apps, and then the degraded ones. Alerts do not cover all of those statuses.
+func unhealthyFields(ctx context.Context, o *display.Output, apps api.AppListService) (fields [][2]string) {
+	for _, health := range []string{string(api.AppFailing), string(api.AppDegraded)} {
+		page, err := apps.ListApps(ctx, api.AppQuery{Query: paging.Query{Limit: maxUnhealthyApps + 1}, Health: []string{health}})
+		if err != nil { // the rest of the status is still useful
+			return append(fields, [2]string{"App", "status unknown: " + format.OneLine(err.Error())})
+		}
+		glyph := display.Warn
+		if health == string(api.AppFailing) {
+			glyph = display.Bad
+		}
+		for _, app := range page.Items[:min(len(page.Items), maxUnhealthyApps)] {
+			fields = append(fields, [2]string{"App", o.State(glyph, string(app.Name)+": "+app.StatusText())})
+		}
+		if len(page.Items) > maxUnhealthyApps {
+			fields = append(fields, [2]string{"", "and more: paas apps list --health " + health})
+		}
+	}
+	return fields
 }
 
 func appStatus(ctx context.Context, in *command.Invocation) error {
@@ -112,6 +140,7 @@ func appStatus(ctx context.Context, in *command.Invocation) error {
 		o.Next("paas logs --source router -a " + string(app.Name))
 	}
 	printDeployment(in, app, list)
+	printBuildFailure(in.Out, app)
 	printFailure(in, app)
 	tellUnplaced(ctx, in, list)
 	warnAvoided(o, list)
@@ -161,6 +190,21 @@ func printDeployment(in *command.Invocation, app *api.AppInfo, list *api.Process
 	}
 	in.Out.Next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name),
 		"paas deployments cancel "+string(x.ID)+" -a "+string(app.Name))
+}
+
+// printBuildFailure prints why the newest build got no release.
+func printBuildFailure(o *display.Output, app *api.AppInfo) {
+	b := app.Build
+	if b == nil || b.State != cluster.BuildFailed {
+		return
+	}
+	o.Warnf("the %s (%s, %s)", b.FailureText(), b.ID, display.Ago(b.FinishedAt))
+	if b.Failure != "" {
+		o.Notef("    %s\n", format.OneLine(b.Failure))
+	}
+	if b.Cause != cluster.CauseRehearsal { // the log ends with the image
+		o.Next(fmt.Sprintf("paas builds log %s -a %s", b.ID, app.Name))
+	}
 }
 
 // printFailure prints why the newest release does not serve, and how to retry it.

@@ -107,6 +107,9 @@ func (s *Session) gateAndCommit(ctx context.Context, a *releaseplan.Artifact, o 
 	if s.Result.Build != "" && ctx.Err() == nil && !s.handedOver(stoppable) {
 		reject := command.FinishBuild{By: s.d.By(ctx), ID: s.Result.Build, State: cluster.BuildFailed, Rejected: true,
 			Failure: control.ErrorLine(err)}
+		if cause == nil { // only the gate fails without an interruption
+			reject.Cause = cluster.CauseRehearsal
+		}
 		if _, err := s.propose(ctx, reject); err != nil {
 			s.d.Log.Warn("failed to record the result of a rehearsal", "app", string(s.App.Name), "err", err)
 		}

@@ -46,7 +46,7 @@ type FinishBuild struct {
 	Failure string
 	Cause   cluster.Cause  `cbor:",omitempty"`
 	Bases   []cluster.Base `cbor:",omitempty"`
-	// Rejected ends a build again that has succeeded, because it gets no release. Only State and Failure apply.
+	// Rejected ends a build again that has succeeded, because it gets no release. Only State, Failure and Cause apply.
 	// Such a build can be cancelled only while it is resumable, because no other record tells whether it has a release.
 	Rejected bool `cbor:",omitempty"`
 }
@@ -65,8 +65,10 @@ func (c FinishBuild) apply(d *cluster.Draft) (Outcome, error) {
 	if found.Deployment != "" {
 		return Outcome{}, buildReleased(found)
 	}
+	b := *found
+	b.Cause = cluster.Cause(oneLine(string(c.Cause)))
 	if c.Rejected && found.State == cluster.BuildSucceeded && (found.Resumable || c.State != cluster.BuildCancelled) {
-		endBuild(c.By, d, *found, c.State, c.Failure)
+		endBuild(c.By, d, b, c.State, c.Failure)
 		return Outcome{Build: c.ID}, nil
 	}
 	if found.State.Ended() {
@@ -77,9 +79,7 @@ func (c FinishBuild) apply(d *cluster.Draft) (Outcome, error) {
 			return Outcome{}, err
 		}
 	}
-	b := *found
 	b.Method, b.Reason, b.Image, b.Bases = oneLine(c.Method), oneLine(c.Reason), c.Image, c.Bases[max(0, len(c.Bases)-keptBases):]
-	b.Cause = cluster.Cause(oneLine(string(c.Cause)))
 	endBuild(c.By, d, b, c.State, c.Failure)
 	return Outcome{Build: c.ID}, nil
 }

@@ -195,8 +195,8 @@ func failureOf(f *appFacts, now time.Time) *failureNote {
 	switch a := f.app; {
 	case a.Deployment != nil || health.Building(a):
 	case a.Build != nil:
-		return &failureNote{Title: "The build failed " + humanize.Ago(a.Build.FinishedAt, now) + " ago", Text: health.BuildFailure(a),
-			Deploy: string(a.Build.ID), Output: f.buildLog}
+		return &failureNote{Title: fmt.Sprintf("The %s %s ago", a.Build.FailureText(), humanize.Ago(a.Build.FinishedAt, now)),
+			Text: health.BuildFailure(a), Deploy: string(a.Build.ID), Output: f.buildLog}
 	case a.NewestFailed():
 		return &failureNote{Title: fmt.Sprintf("%s failed %s ago", a.Last.Release, humanize.Ago(a.Last.FinishedAt, now)),
 			Text: health.Failure(a), Deploy: string(a.Last.ID), Lines: f.last}

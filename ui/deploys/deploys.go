@@ -55,7 +55,7 @@ func (d *deploy) state() (health.Condition, string) {
 		case cluster.BuildCancelled:
 			return health.Off, "cancelled"
 		case cluster.BuildFailed:
-			return health.Broken, "build failed"
+			return health.Broken, d.Build.FailureText()
 		}
 		return health.Healthy, "built"
 	}
@@ -249,7 +249,7 @@ func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Tim
 			p.Heading, p.Line = a.Current.ResultText(d.Rollout.Problem), "The app's logs show the error."
 		}
 	case health.Broken:
-		p.Heading, p.Line = "The build failed", before
+		p.Heading, p.Line = "The "+d.Build.FailureText(), before
 		if d.Rollout != nil {
 			p.Heading = name + " " + d.Rollout.FailureText()
 		}

@@ -122,7 +122,7 @@ func Building(a *api.AppInfo) bool { return a.Build != nil && a.Build.State == c
 // BuildFailure explains why a.Build has failed.
 func BuildFailure(a *api.AppInfo) string {
 	reason := strings.TrimPrefix(advice.Text(format.PlainText(a.Build.Failure)), "the build failed: ")
-	text := strings.TrimSuffix(strings.TrimSuffix("Build failed: "+reason, "."), ": ") + "."
+	text := strings.TrimSuffix(strings.TrimSuffix(humanize.Capital(a.Build.FailureText())+": "+reason, "."), ": ") + "."
 	if a.Current != 0 {
 		text += fmt.Sprintf(" %s keeps running.", a.Current)
 	}

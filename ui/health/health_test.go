@@ -91,3 +91,10 @@ func TestReplicaOnADownNodeIsUnknown(t *testing.T) {
 		t.Errorf("got %s, %s; want %s, unknown", condition, state, Broken)
 	}
 }
+
+func TestAFailedRehearsalIsNotCalledAFailedBuild(t *testing.T) {
+	got := Of(&api.AppInfo{Build: &cluster.Build{State: cluster.BuildFailed, Cause: cluster.CauseRehearsal, Failure: "a table was locked"}})
+	if got.Note != "rehearsal failed" || got.Sentence != "Rehearsal failed: a table was locked." {
+		t.Errorf("the summary is %+v", got)
+	}
+}

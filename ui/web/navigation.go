@@ -155,7 +155,7 @@ func deploymentNote(a *api.AppInfo) string {
 	case health.Building(a):
 		return "building"
 	case a.Build != nil:
-		return "build failed"
+		return a.Build.FailureText()
 	case a.Last != nil && a.Last.State == cluster.DeploymentFailed && !a.Last.Resolved:
 		return a.Last.Release.String() + " failed"
 	case a.Current != 0:

@@ -77,6 +77,8 @@ func OfBuild(app *cluster.App, cause cluster.Cause, failure string) []api.Fix {
 	switch {
 	case app.Service != nil || app.Child != nil || app.Project != nil:
 		return nil
+	case cause == cluster.CauseRehearsal: // no build setting repairs a migration
+		return nil
 	case cause == cluster.CauseNoStartCommand:
 		return []api.Fix{startCommand(app.Name)}
 	case cause == cluster.CauseUnknownAppType:

@@ -206,6 +206,9 @@ func TestTheGateOfAServiceCoversEachNewMigration(t *testing.T) {
 		if builds, err := h.Client.Builds(t.Context(), "shop-web"); err != nil || !strings.Contains(builds[0].Failure, "in the rehearsal") {
 			t.Errorf("%+v, %v", builds, err)
 		}
+		if app, err := h.Client.App(t.Context(), "shop-web"); err != nil || app.StatusText() != "rehearsal failed" {
+			t.Errorf("%+v, %v", app, err)
+		}
 	})
 }
 
