@@ -212,7 +212,8 @@ func checkNoGuests(s *cluster.State, app cluster.AppName) error {
 func singleUser(s *cluster.State, app cluster.AppName, t cluster.ProcessType, n int) error {
 	volumes := s.AttachedTo(app, t)
 	if a, err := s.App(app); err == nil && a.Service != nil && n > len(volumes) {
-		return cluster.Conflict("service", "%s was not scaled", t).Because("a database has one primary and at most one standby").WithFix("add a standby", "paas databases standby %s on", app)
+		return cluster.Conflict("service", "%s was not scaled", t).Because("a database has one primary and at most one standby").
+			WithFix("add a standby", "paas databases standby %s on", app)
 	}
 	if n <= 1 || len(volumes) == 0 {
 		return nil
