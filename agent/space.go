@@ -76,12 +76,24 @@ func (w *spaceWatch) last() []cluster.Space {
 	return nil
 }
 
-// withVolumes sets VolumesFreeBytes for the engine at root.
+// withVolumes sets VolumesFreeBytes and VolumesCompress for the engine at root.
 func withVolumes(all []cluster.Space, root string) []cluster.Space {
 	if both := measure(root, root+"/volumes"); len(both) == 2 && len(all) > 0 {
 		all[len(all)-1].VolumesFreeBytes = max(1, both[1].FreeBytes)
 	}
+	var fs syscall.Statfs_t
+	// Only root may enter the engine's directory.
+	if root != "" && len(all) > 0 && (syscall.Statfs(root+"/volumes", &fs) == nil || syscall.Statfs(root, &fs) == nil) {
+		all[len(all)-1].VolumesCompress = canCompress(&fs)
+	}
 	return all
+}
+
+// canCompress decides by the type of a file system, because compression can be turned on for a single directory.
+func canCompress(fs *syscall.Statfs_t) bool {
+	const btrfs, zfs, bcachefs = 0x9123683e, 0x2fc12fc1, 0xca451a4e
+	kind := uint32(fs.Type)
+	return kind == btrfs || kind == zfs || kind == bcachefs
 }
 
 // measure looks at the file systems that dirs lie on, each once. What cannot be

@@ -55,6 +55,8 @@ type Space struct {
 	// VolumesFreeBytes is like FreeBytes for the engine's volumes if those have a file system of their own, or else 0. It
 	// does not affect Level, because builds and images do not need it.
 	VolumesFreeBytes int64 `json:"-" cbor:"volumes_free_bytes,omitempty"`
+	// VolumesCompress is set if the file system of the engine's volumes can compress, and so may hold more than is free.
+	VolumesCompress bool `json:"-" cbor:"volumes_compress,omitempty"`
 	// Level is the judgement of who has it: the host's agent, and the leader for everybody.
 	Level SpaceLevel `json:"level"`
 }
@@ -121,9 +123,6 @@ func (s Space) Describe() format.Value {
 }
 
 func gigabytes(n int64) float64 { return float64(n) / (1 << 30) }
-
-// RestoreBytes returns the space that the restore of a database with sizeBytes of data takes, including its log.
-func RestoreBytes(sizeBytes int64) int64 { return sizeBytes + sizeBytes/4 + 256<<20 }
 
 // FreeForVolumes returns the bytes that new volumes can take on a node with these file systems. In doubt it assumes the
 // roomiest one, and without any it has no limit, because a refusal must be certain.

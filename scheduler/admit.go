@@ -17,12 +17,23 @@ type Need struct {
 	// Arch is the architecture of its image, or "" for any. Variants are the images for further ones.
 	Arch     string
 	Variants []cluster.Image
-	// DiskBytes is the size of its new data; 0 means none or unknown.
+	// DiskBytes is the size of its new data, without any margin; 0 means none or unknown.
 	DiskBytes int64
+	// Headroom is set for a copy of a database that must not fill the disk. It needs a margin, and cannot count on
+	// compression. Other data is refused only if it cannot fit, because a restore may be the only way to get it back.
+	Headroom bool
 	// On is the only node that counts, and Avoid is a last resort. Both may be "".
 	On, Avoid cluster.NodeID
 	// Replaces is an app whose containers stop first, or "".
 	Replaces cluster.AppName
+}
+
+// spaceBytes returns the disk space that n requires. The headroom is for the log that a restore replays.
+func (n Need) spaceBytes() int64 {
+	if n.Headroom {
+		return n.DiskBytes + n.DiskBytes/4 + 256<<20
+	}
+	return n.DiskBytes
 }
 
 // Shortage explains why a Need fits nowhere.
@@ -92,12 +103,13 @@ func newAdmission(s *cluster.State, spaces Spaces, needs []Need) *admission {
 		a.untilFull = append(a.untilFull, a.hosts[i].freeDisk)
 		for _, space := range reported {
 			a.untilFull[i] = min(a.untilFull[i], space.BytesUntilFull())
+			a.hosts[i].compresses = a.hosts[i].compresses || space.VolumesCompress
 		}
 	}
 	stopped := map[cluster.AppName]bool{"": true}
 	for _, n := range needs {
 		d := a.demandOfProcess(*cmp.Or(n.Process, &cluster.Process{}), n.Arch)
-		d.variants, d.diskBytes = n.Variants, n.DiskBytes
+		d.variants, d.diskBytes, d.compressible = n.Variants, n.spaceBytes(), !n.Headroom
 		a.demands = append(a.demands, d)
 		if !stopped[n.Replaces] {
 			stopped[n.Replaces] = true
@@ -148,8 +160,9 @@ func (n Need) fits(h *host, d demand) bool {
 }
 
 func (a *admission) compareRoomy(n Need, i, j int) int {
-	x, y, wanted := &a.hosts[i], &a.hosts[j], growthFactor*n.DiskBytes
+	x, y, wanted := &a.hosts[i], &a.hosts[j], growthFactor*n.spaceBytes()
 	return cmp.Or(compareBool(a.untilFull[i] < wanted, a.untilFull[j] < wanted),
+		compareBool(x.freeDisk < n.DiskBytes, y.freeDisk < n.DiskBytes),
 		compareBool(x.node.ID == n.Avoid, y.node.ID == n.Avoid), cmp.Compare(y.freeMemory(), x.freeMemory()))
 }
 

@@ -62,3 +62,21 @@ func TestRoomIsWhatScalingAccepts(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyDataWithoutHeadroomCountsOnCompression(t *testing.T) {
+	s := newSim(t)
+	s.node("a", "", memory(1000))
+	s.node("b", "", memory(600))
+	spaces := map[cluster.NodeID][]cluster.Space{"a": {{FreeBytes: 100 * mib, VolumesCompress: true}}, "b": {{FreeBytes: 500 * mib}}}
+	for want, need := range map[string]Need{
+		"[a]":             {DiskBytes: 900 * mib},
+		"[b]":             {DiskBytes: 400 * mib},
+		"a lacks 656 MiB": {On: "a", DiskBytes: 400 * mib, Headroom: true},
+		"b lacks 256 MiB": {On: "b", DiskBytes: 400 * mib, Headroom: true},
+	} {
+		got := fmt.Sprint(Admit(s.state, func(id cluster.NodeID) []cluster.Space { return spaces[id] }, need))
+		if !strings.Contains(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

@@ -41,7 +41,9 @@ var filters = []filter{
 	{"short of disk space", admitsData, explainData},
 }
 
-func admitsData(h *host, d demand) bool { return d.diskBytes == 0 || d.diskBytes <= h.freeDisk }
+func admitsData(h *host, d demand) bool {
+	return d.diskBytes == 0 || d.diskBytes <= h.freeDisk || d.compressible && h.compresses
+}
 
 func explainData(h *host, d demand) string {
 	return fmt.Sprintf("lacks %s of disk space", format.Bytes(d.diskBytes-h.freeDisk))

@@ -32,6 +32,8 @@ type host struct {
 	reserved cluster.Reservation
 	worked   time.Time // when a replica last became healthy there
 	freeDisk int64     // in bytes; only Admit sets it
+	// compresses is set if the disk may hold more than freeDisk.
+	compresses bool
 }
 
 // demand has the requirements of one replica.
@@ -45,6 +47,8 @@ type demand struct {
 	level     int   // the lowest feature level of a node, for runs
 	options   int   // likewise, for container options and files
 	diskBytes int64 // for new data; only Admit sets it
+	// compressible lets diskBytes exceed the free space of a host that compresses.
+	compressible bool
 }
 
 func newWorld(s *cluster.State) *world {

@@ -129,7 +129,7 @@ func (r *Restoration) checkDatabase(ctx context.Context) (string, error) {
 		return "", err
 	}
 	defer end()
-	need := scheduler.Need{On: node, DiskBytes: cluster.RestoreBytes(r.replicator.ContentBytes(ctx, r.pieces[0]))}
+	need := scheduler.Need{On: node, DiskBytes: r.replicator.ContentBytes(ctx, r.pieces[0]), Headroom: true}
 	if _, short := scheduler.Admit(st, r.spaces, need); short != nil && r.pieces[0].Chunked {
 		return fmt.Sprintf("only checksums were tested, because node %s has no room for a trial restore", control.NodeName(st, node)), errNoTrial
 	}

@@ -285,13 +285,15 @@ func (p *plan) momentOf(ctx context.Context, db *cluster.App, point cluster.Data
 
 func (p *plan) checkRoom(v *cluster.Volume) error {
 	size, err := p.config.Databases.RestoreNeeds(p.st, v)
-	return cmp.Or(p.reserveSpace(v, cluster.RestoreBytes(size)), err)
+	return cmp.Or(p.reserveSpace(v, size), err)
 }
 
 // reserveSpace returns an error unless a replacement of v fits on its node, along with all earlier ones.
 func (p *plan) reserveSpace(v *cluster.Volume, sizeBytes int64) error {
 	what := fmt.Sprintf("a second copy of %s's volume %s", v.App, v.Name)
-	p.needs = append(p.needs, scheduler.Need{For: what, On: v.Node, DiskBytes: sizeBytes})
+	owner := p.st.LookupApp(v.App)
+	isDatabase := owner != nil && owner.Service != nil
+	p.needs = append(p.needs, scheduler.Need{For: what, On: v.Node, DiskBytes: sizeBytes, Headroom: isDatabase})
 	if _, short := scheduler.Admit(p.st, p.config.Spaces, p.needs...); short != nil {
 		return short.Refuse(refused())
 	}

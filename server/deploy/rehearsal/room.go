@@ -17,7 +17,6 @@ import (
 func (r *run) placeCopies(ctx context.Context) error {
 	var copies []*tempcopy.Copy
 	var needs []scheduler.Need
-	sizes := make([]int64, len(r.copies))
 	for i := range r.copies {
 		c := &r.copies[i]
 		need := r.config.Copies.Need(ctx, &c.Copy)
@@ -29,7 +28,7 @@ func (r *run) placeCopies(ctx context.Context) error {
 		if size, err := r.config.Databases.SizeOf(ctx, c.Of); err != nil {
 			r.report.Warn(fmt.Sprintf("the size of %s is unknown, so its copy may not fit on the disk", c.Of))
 		} else if !c.Service.Cache {
-			need.DiskBytes, sizes[i] = cluster.RestoreBytes(size), size
+			need.DiskBytes, need.Headroom = size, true
 		}
 		copies, needs = append(copies, &c.Copy), append(needs, need)
 	}
@@ -38,7 +37,7 @@ func (r *run) placeCopies(ctx context.Context) error {
 	}
 	noRoom, total := cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "there is no room for the rehearsal"), map[cluster.NodeID]int64{}
 	for i, c := range copies { // checkDisks would stop such a rehearsal, but only after it has paused the node's builds
-		total[c.Node] += sizes[i]
+		total[c.Node] += needs[i].DiskBytes
 		fits := func(s cluster.Space) bool { return s.Level == cluster.SpaceFull || total[c.Node] <= s.BytesUntilFull() }
 		if spaces := r.config.Spaces(c.Node); len(spaces) > 0 && !slices.ContainsFunc(spaces, fits) {
 			return noRoom.Because("%s of data would fill the disk of %s", format.Bytes(total[c.Node]), control.NodeName(r.State, c.Node)).
