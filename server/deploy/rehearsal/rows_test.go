@@ -53,3 +53,11 @@ func FuzzParseRows(f *testing.F) {
 		}
 	})
 }
+
+func TestTheDocumentsOfMongoDBAreCounted(t *testing.T) {
+	r := &run{Manager: New(nil, Config{Databases: countedRows{output: "rows 3 users\n"}}), report: control.NewReport(nil),
+		copies: []databaseCopy{{Copy: tempcopy.Copy{Of: "db", Service: &cluster.Service{Kind: "mongodb"}}}}}
+	if r.countRows(t.Context()); r.copies[0].rows["users"] != 3 {
+		t.Errorf("the counts are %v", r.copies[0].rows)
+	}
+}
