@@ -147,7 +147,7 @@ func (m *Manager) copyData(ctx context.Context, r *control.Report, from cluster.
 	for _, c := range copies {
 		s := c.service
 		exists, err := m.awaitCopy(ctx, s, c.volume)
-		if err == nil && !exists {
+		if err == nil && !exists && !m.skipUnreadable(ctx, r, c) {
 			c.Node = m.nodeFor(ctx, p, s)
 			member := cluster.ProjectMember{Name: p.Name, Service: s.Name, Revision: p.Revision, Adopted: s.Added}
 			_, _, err = m.config.Copies.Create(ctx, &c.Copy, tempcopy.Owner{App: s.App, Member: &member}, r.Prefixed(s.Name))
@@ -157,6 +157,25 @@ func (m *Manager) copyData(ctx context.Context, r *control.Report, from cluster.
 		}
 	}
 	return nil
+}
+
+// skipUnreadable warns and returns true if a copy may start empty, and its backups cannot be read. It leaves a missing backup
+// and a temporary error to the restore.
+func (m *Manager) skipUnreadable(ctx context.Context, r *control.Report, c dataCopy) bool {
+	if c.Data != tempcopy.BackupOrEmpty {
+		return false
+	}
+	volume := c.volume
+	if c.Service != nil {
+		volume = ""
+	}
+	err := m.config.Backups.CheckBackup(ctx, c.Of, volume)
+	if kind := cluster.KindOf(err); err == nil || ctx.Err() != nil || kind == cluster.KindNotFound || kind == cluster.KindUnavailable {
+		return false
+	}
+	r.Warn(fmt.Sprintf("the backup of volume %s of %s cannot be read, so its copy starts empty: %s",
+		c.volume, c.Of, control.ErrorLine(err)))
+	return true
 }
 
 // hasVolume reports whether a service has a volume or its database already. One that a destroyed app has left does not count.
