@@ -23,6 +23,20 @@ func (in Inherit) Names(name string) bool { return slices.Contains(in, name) }
 // HasPattern reports whether any entry is a pattern.
 func (in Inherit) HasPattern() bool { return slices.ContainsFunc(in, isPattern) }
 
+var characterClassRE = Pattern(`\[[^\]]*\]`)
+
+// covers reports whether in selects every variable that entry can select. In doubt it does not.
+func (in Inherit) covers(entry string) bool {
+	if !isPattern(entry) {
+		return in.Selects(entry)
+	}
+	// Only a * can match the wildcards in this text, and so it also matches whatever they stand for.
+	text := characterClassRE().ReplaceAllString(entry, "?")
+	return slices.ContainsFunc(in, func(wider string) bool {
+		return wider == entry || !strings.ContainsAny(wider, "?[") && entrySelects(wider, text)
+	})
+}
+
 func isPattern(entry string) bool { return strings.ContainsAny(entry, "*?[") }
 
 func entrySelects(entry, name string) bool {

@@ -63,6 +63,8 @@ type Project struct {
 	Parent ProjectName `json:"parent,omitempty"`
 	// Review is nil unless this is the temporary environment of a pull request or a branch.
 	Review *ProjectReview `json:"review,omitempty"`
+	// Inherited names the shared variables that a review environment has from its parent, from LevelInheritPatterns on.
+	Inherited []string `json:"-" cbor:"inherited,omitempty"`
 	// Cloning names the source of a clone until all of its services run.
 	Cloning ProjectName `json:"cloning,omitempty"`
 	// Protected reserves secrets, shells and data for operators, and prevents the destruction of apps and volumes.

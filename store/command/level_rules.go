@@ -161,6 +161,7 @@ var levelRules = []levelRule{
 			c.Observations[i].Observation.Symptom = cluster.Symptom{}
 		}
 	}),
+	omitsBelow(cluster.LevelInheritPatterns, func(c *ChangeProjectConfig) { c.Inherited = nil }),
 	omitsBelow(cluster.LevelOrigins, func(c *CreateJoin) { c.Join.Issuer = cluster.Issuer{} }),
 	omitsBelow(cluster.LevelOrigins, func(c *CreateToken) { c.Token.Issuer = cluster.Issuer{} }),
 	omitsBelow(cluster.LevelOrigins, func(c *RevokeToken) { c.Logout = false }),

@@ -17,6 +17,8 @@ type ChangeProjectConfig struct {
 	Unset   []string                  `cbor:",omitempty"`
 	// Restore names a destroyed project of this name. Those of its variables that are not set take the place of Set.
 	Restore cluster.ProjectID `cbor:",omitempty"`
+	// Inherited names the variables that a review environment has from its parent. They count as such until they are unset.
+	Inherited []string `cbor:",omitempty"`
 }
 
 // NoFormerConfig is the error for a project that has no variables to restore.
@@ -99,6 +101,13 @@ func (c ChangeProjectConfig) change(p *cluster.Project, revision uint64) error {
 	for key, value := range c.Set { // each key once: order does not matter
 		value.Shared = revision
 		p.Config[key] = value
+	}
+	inherited := slices.Concat(p.Inherited, c.Inherited)
+	p.Inherited = nil
+	for _, key := range slices.Compact(slices.Sorted(slices.Values(inherited))) {
+		if _, set := p.Config[key]; set {
+			p.Inherited = append(p.Inherited, key)
+		}
 	}
 	if len(p.Config) == 0 {
 		p.Config = nil // as a snapshot restores it

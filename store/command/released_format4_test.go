@@ -49,6 +49,9 @@ var addedSinceFormat4 = map[string]string{
 	"command.CancelTask.Interrupt":   "it needs level 6",
 	"command.EndCopy.IfIncomplete":   "it needs level 6",
 
+	"command.ChangeProjectConfig.Inherited": "it is omitted below level 6",
+	"cluster.Project.inherited":             "it is set from level 6 on",
+
 	"cluster.Secret.Links":         "a value with references needs level 6",
 	"cluster.Link.retired":         "it is set from level 6 on",
 	"cluster.App.successor":        "it is set from level 6 on",

@@ -85,24 +85,30 @@ func (m *Manager) inherit(ctx context.Context, name cluster.ProjectName) error {
 	if _, branch := env.Review.ID.Branch(); !branch {
 		want.Set["REVIEW_APP_PULL_REQUEST"] = cluster.Redacted(env.Review.ID)
 	}
+	change := command.ChangeProjectConfig{By: m.By(ctx), Project: name}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		if passed, err := m.passesOn(st, parent, key, values[key]); err != nil {
 			return err
 		} else if passed && env.Review.Trusted {
+			change.Inherited = append(change.Inherited, key)
 			if want.Set[key] = values[key]; parent.Config[key].Refers != nil {
 				want.Templates = append(want.Templates, key)
 			}
 		}
 	}
-	change := command.ChangeProjectConfig{By: m.By(ctx), Project: name}
 	if change.Set, err = m.SealChange(name.Key(), want); err != nil {
 		return err
 	}
-	maps.DeleteFunc(change.Set, func(key string, _ cluster.Secret) bool { old, had := have[key]; return had && old == want.Set[key] })
+	// A pattern is no evidence, because it also matches the environment's own variables.
+	fromParent := func(key string) bool {
+		return cluster.Inherit(parent.Reviews.Inherit).Names(key) || slices.Contains(env.Inherited, key)
+	}
+	maps.DeleteFunc(change.Set, func(key string, _ cluster.Secret) bool {
+		old, had := have[key]
+		return had && old == want.Set[key] && (fromParent(key) || !slices.Contains(change.Inherited, key))
+	})
 	for _, key := range slices.Sorted(maps.Keys(have)) {
-		inherit := cluster.Inherit(parent.Reviews.Inherit)
-		_, inParent := values[key] // a pattern also matches the environment's own variables
-		if _, wanted := want.Set[key]; !wanted && (inherit.Names(key) || inherit.Selects(key) && inParent && env.Review.Trusted) {
+		if _, wanted := want.Set[key]; !wanted && fromParent(key) {
 			change.Unset = append(change.Unset, key)
 		}
 	}
