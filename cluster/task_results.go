@@ -13,6 +13,8 @@ type StepResults struct {
 	Builds      []BuildID      `json:"builds,omitempty"`
 	Deployments []DeploymentID `json:"deployments,omitempty"`
 	Copies      []CopyResult   `json:"copies,omitempty"`
+	// Volumes lists the volumes that the step has created.
+	Volumes []VolumeID `json:"volumes,omitempty"`
 	// Runs lists the runs of jobs, such as a migration service.
 	Runs []AllocationID `json:"runs,omitempty"`
 	// Checkpoint is a note of the step for its later attempts. It has no secrets.
@@ -67,7 +69,10 @@ func (r StepResults) With(d Diff) StepResults {
 			r.Runs = appendNew(r.Runs, a.ID)
 		}
 	}
-	for _, v := range d.Volumes() {
+	for old, v := range d.Volumes() {
+		if old == nil {
+			r.Volumes = appendNew(r.Volumes, v.ID)
+		}
 		if v != nil && v.Copy != nil && v.Copy.Part == 0 && d.Old.CopyTarget(v.Copy.ID) == nil {
 			r.Copies = appendNew(r.Copies, CopyResult{ID: v.Copy.ID, App: d.New.IdentityOf(v.App), Volume: v.Name})
 		}

@@ -88,7 +88,8 @@ func (a *applier) apply(ctx context.Context, file *compose.Result) (err error) {
 		return display.Interrupted(e.Error(), e.Hint)
 	}
 	if ctx.Err() != nil {
-		return display.Interrupted("the project is partly applied; rollouts that have started continue", "finish it: "+a.RetryLine())
+		return display.Interrupted("the apply has stopped; services that were deployed stay, and rollouts that have started continue",
+			"finish it: "+a.RetryLine())
 	}
 	return err
 }

@@ -34,6 +34,8 @@ type Attempt struct {
 	Stale bool
 	// Interrupted tells Operation.Cancel to let the rollouts and runs continue that have started.
 	Interrupted bool
+	// Follows is that of the Operation.
+	Follows func(*cluster.State, cluster.AppName) cluster.StepResults
 	// ReadUpload calls use with the content of a value of Step.Uploads.
 	ReadUpload func(ctx context.Context, stored string, use func(io.Reader) error) error
 }
@@ -79,12 +81,12 @@ func (a *Attempt) Load(checkpoint any) bool {
 }
 
 // Deployments returns the step's newest build and deployment of each app, except for the temporary apps of its tests
-// and rehearsals. A step that follows a new Git source has the first ones of its app, which the source has started.
+// and rehearsals.
 func (a *Attempt) Deployments() (all []api.DeployResult) {
 	results := a.Results()
 	st := a.Store.State()
-	if a.Step.Source {
-		results = firstDeployment(st, a.App)
+	if a.Follows != nil {
+		results = a.Follows(st, a.App)
 	}
 	entry := func(name cluster.AppName) *api.DeployResult {
 		if app := st.LookupApp(name); app == nil || app.Child != nil && name != a.App {
@@ -108,21 +110,6 @@ func (a *Attempt) Deployments() (all []api.DeployResult) {
 		}
 	}
 	return all
-}
-
-// firstDeployment returns an app's first deployment, if it has one, and the builds before that.
-func firstDeployment(st *cluster.State, app cluster.AppName) (r cluster.StepResults) {
-	var began time.Time
-	for x := range st.Deployments(app) {
-		r.Deployments, began = []cluster.DeploymentID{x.ID}, x.CreatedAt
-		break
-	}
-	for b := range st.Builds(app) {
-		if began.IsZero() || !b.CreatedAt.After(began) {
-			r.Builds = append(r.Builds, b.ID)
-		}
-	}
-	return r
 }
 
 // FollowRollouts reports the step's deployments until they end, and returns the last one, or nil if there is none.

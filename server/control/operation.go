@@ -25,6 +25,8 @@ type Operation struct {
 	NoWait bool
 	// Run does what Attempt.Results lacks. Each leader calls it, until one has recorded its end. The result may be nil.
 	Run func(context.Context, *Attempt) (*api.DeployResult, error)
+	// Follows returns the builds and deployments of a step that leaves them to a loop. It is nil for all others.
+	Follows func(*cluster.State, cluster.AppName) cluster.StepResults
 	// Cancel stops the work that would continue without Run. It is called while Run may still be running, and again
 	// after that was stopped, because it may have committed more.
 	Cancel func(context.Context, *Attempt) (Cancellation, error)

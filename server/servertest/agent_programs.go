@@ -1,6 +1,7 @@
 package servertest
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/services"
+	"paas/services/failover"
 )
 
 // StubPrograms plays what runs in the containers of all nodes: the logins of databases, the transaction log of Postgres,
@@ -26,6 +28,8 @@ type StubPrograms struct {
 	// Failing lets all migrations fail, and Failed is set when one has. Migrated has those that succeeded.
 	Failing, Failed bool
 	Migrated        []mesh.Assignment
+	// Replicates lets the members of pairs follow their orders. Otherwise they never respond.
+	Replicates bool
 	// Volumes has the paths that an image declares with VOLUME.
 	Volumes map[string][]string
 }
@@ -68,6 +72,8 @@ func (p *StubPrograms) script(ctx context.Context, command []string, t mesh.Term
 	switch {
 	case p == nil:
 		return false
+	case p.Replicates && kind != "" && strings.Contains(command[2], "\norder() {"):
+		obey(ctx, t)
 	case script == services.Logins:
 		if lines, err := io.ReadAll(mesh.Input(ctx, t)); err == nil {
 			p.With(func() { p.Logins[volume] = string(lines) })
@@ -92,6 +98,19 @@ func (p *StubPrograms) script(ctx context.Context, command []string, t mesh.Term
 		_ = t.Send(ctx, mesh.Frame{Kind: mesh.FrameStderr, Data: []byte(services.ResultMark + result + "\n")})
 	}
 	return true
+}
+
+// obey plays services/obey.sh for a database without writes.
+func obey(ctx context.Context, t mesh.Terminal) {
+	states := map[failover.Role]failover.State{failover.Free: failover.Primary, failover.Leased: failover.Primary,
+		failover.Follow: failover.Standby, failover.Detach: failover.Standby, failover.Stop: failover.Stopped}
+	for lines := bufio.NewScanner(mesh.Input(ctx, t)); lines.Scan(); {
+		response := fmt.Sprintln(0, time.Now().UnixNano()/int64(failover.ClockUnit))
+		if words := strings.Fields(lines.Text()); words[0] == "order" {
+			response = fmt.Sprintln(0, states[failover.Role(words[2])], "100 yes")
+		}
+		_ = t.Send(ctx, mesh.Frame{Kind: mesh.FrameStdout, Data: []byte(response)})
+	}
 }
 
 // replayLog replaces the backup and the log that a restore of Postgres has put into a volume with the data of its moment.

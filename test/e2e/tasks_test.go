@@ -99,4 +99,12 @@ func TestAnApplyAndARestoreFinishWithoutTheirCLI(t *testing.T) {
 	t.Log(list)
 	contains(t, "paas tasks", list, "apply project shop", "project shop is applied", "restore volume data of shop-web in place")
 	contains(t, "paas tasks watch", h.must(dir, "tasks", "watch", string(restore.ID)), "its old data is kept")
+
+	h.write(dir, "compose.yaml", strings.Replace(slowShop, "sleep 3", "sleep 600", 1))
+	h.signalAt("Preparing shop", syscall.SIGKILL, dir, h.bin, "apply", "--yes")
+	var all []api.TaskInfo
+	h.into(&all, h.home, "tasks")
+	h.must(dir, "tasks", "cancel", string(all[len(all)-1].ID))
+	h.wantLatestTask(cluster.TaskCancelled)
+	h.serves("https://shop-web.localhost/note", "saved")
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -170,6 +171,28 @@ func (m *model) deployInTask(app cluster.AppName, n int) error {
 	}
 	if now := m.state().LookupApp(app); now.Current != before.Latest+1 {
 		return fmt.Errorf("the task led from %s to %s", before.Latest, now.Current)
+	}
+	return nil
+}
+
+// cancelTask cancels a deployment after a time that n selects. The task's state must tell which release is live.
+func (m *model) cancelTask(app cluster.AppName, n int) error {
+	before := m.state().LookupApp(app)
+	step := api.TaskStep{App: app, Image: &api.DeployImage{Image: fmt.Sprint("app:c", m.next())}}
+	m.askDeployment(app)
+	task, err := m.client().StartTask(m.ctx(), api.StartTask{Steps: []api.TaskStep{step}})
+	if err != nil {
+		return err
+	}
+	servertest.PassTime(time.Duration(n%12) * 5 * time.Millisecond)
+	if err := m.client().CancelTask(m.ctx(), task.ID); err != nil && !cluster.HasCode(err, "ended") {
+		return err
+	}
+	if task = m.leader().AwaitTask(task.ID); task.State == cluster.TaskFailed {
+		return task.Error
+	}
+	if now := m.state().LookupApp(app); (now.Current == before.Current) != (task.State == cluster.TaskCancelled) {
+		return fmt.Errorf("the task has %s, and led from %s to %s", task.State, before.Current, now.Current)
 	}
 	return nil
 }

@@ -41,6 +41,7 @@ func appOperations() map[string]modelOperation {
 	return map[string]modelOperation{
 		"deploy":                      {2, (*model).deploy, migrates},
 		"deploy in a task":            {1, (*model).deployInTask, 0},
+		"cancel a task":               {1, (*model).cancelTask, 0},
 		"deploy across leaders":       {1, (*model).deployAcrossLeaders, byNobody},
 		"deploy with a build command": {1, (*model).deployWithBuildCommand, 0},
 		"deploy Laravel":              {1, (*model).deployLaravel, 0},

@@ -11,7 +11,6 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/identity"
 	"paas/server/control"
 	"paas/server/git/forge/forgetest"
 	"paas/server/servertest"
@@ -38,6 +37,7 @@ func examples(t *testing.T) map[string]map[string]example {
 		"clone":  {"with data": cloneShop},
 		"copy": {
 			"clone":    copying(api.CopyVolume{Action: api.CopyClone, Name: "copy"}),
+			"move":     moveData,
 			"restore":  copying(api.CopyVolume{Action: api.CopyRestore, Name: "copy"}),
 			"in place": copying(api.CopyVolume{Action: api.CopyRestore, InPlace: true}),
 		},
@@ -59,7 +59,12 @@ func examples(t *testing.T) map[string]map[string]example {
 		"rotate":          {"linked": after(api.TaskStep{App: "db", Rotate: true}, blog, postgres, ran(link))},
 		"sample":          {"site": after(api.TaskStep{App: "blog", Sample: true}, blog)},
 		"source":          {"first commit": after(api.TaskStep{App: "blog", Source: true}, empty, connect)},
-		"standby":         {"pause": after(api.TaskStep{App: "db", Standby: &api.ChangeStandby{Action: api.StandbyPause}}, postgres, addStandby)},
+		"standby": {
+			"add":       after(standby(api.StandbyAsync), addNode, postgres),
+			"pause":     after(standby(api.StandbyPause), addNode, postgres, ran(standby(api.StandbyAsync))),
+			"fail over": after(standby(api.StandbyFailOver), addNode, postgres, ran(standby(api.StandbyAsync))),
+			"remove":    after(standby(api.StandbyOff), addNode, postgres, ran(standby(api.StandbyAsync))),
+		},
 		"upgrade": {
 			"begin":  after(begin, postgres),
 			"switch": after(upgrade(api.UpgradeService{Action: api.UpgradeSwitch}), postgres, ran(begin)),
@@ -134,8 +139,25 @@ func (w *world) addValkey() {
 	w.backUpAndChange("db")
 }
 
-func addStandby(w *world) {
-	w.Propose(command.SetStandby{By: control.Platform(), App: "db", Node: w.Member(identity.RoleAgent).ID})
+func standby(action string) api.TaskStep {
+	return api.TaskStep{App: "db", Standby: &api.ChangeStandby{Action: action}}
+}
+
+// addNode gives a single server a second node.
+func addNode(w *world) {
+	if len(w.servers) == 1 {
+		w.servers = append(w.servers, w.Adopt("node-2"))
+		servertest.PassTime(5 * time.Second)
+	}
+}
+
+func moveData(w *world) func() {
+	addNode(w)
+	w.addData()
+	v, err := w.leader().Server.Store.State().Volume("blog", "data")
+	w.Must(err)
+	to := w.servers[slices.IndexFunc(w.servers, func(h *servertest.Host) bool { return h.Server.Self != v.Node })]
+	return after(api.TaskStep{App: "blog", Volume: "data", Copy: &api.CopyVolume{Action: api.CopyMove, Name: "old", Node: string(to.Server.Self)}})(w)
 }
 
 func (w *world) addLinkedBlog() {

@@ -150,5 +150,6 @@ func (m *Manager) describe(ctx context.Context, st *cluster.State, id cluster.Ta
 }
 
 func (m *Manager) attempt(id cluster.TaskID, s control.Step, app cluster.AppName, r *control.Report) *control.Attempt {
-	return &control.Attempt{Plane: m.Plane, TaskID: id, Step: s, App: app, Services: m.services, Report: r, ReadUpload: m.config.Uploads.Read}
+	return &control.Attempt{Plane: m.Plane, TaskID: id, Step: s, App: app, Services: m.services, Report: r,
+		Follows: m.operations[s.Name()].Follows, ReadUpload: m.config.Uploads.Read}
 }

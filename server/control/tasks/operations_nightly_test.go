@@ -4,6 +4,12 @@ package tasks_test
 
 import "testing"
 
-func TestEachOperationEndsDoneOrUndone(t *testing.T) { checkOperations(t, 1, 1) }
+func TestEachOperationEndsDoneOrUndone(t *testing.T) {
+	checkOperations(t, 1, 1, leaderChange, cancellation)
+}
 
-func TestEachOperationEndsDoneOrUndoneOnThreeServers(t *testing.T) { checkOperations(t, 3, 1) }
+func TestEachOperationEndsDoneOrUndoneOnThreeServers(t *testing.T) {
+	checkOperations(t, 3, 1, leaderChange, cancellation)
+}
+
+func TestANewLeaderFinishesEachCancellation(t *testing.T) { checkOperations(t, 1, 1, both) }

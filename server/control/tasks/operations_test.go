@@ -34,13 +34,17 @@ type disturbance string
 const (
 	leaderChange disturbance = "leader change"
 	cancellation disturbance = "cancellation"
+	// both changes the leader during the cleanup of a cancellation.
+	both disturbance = "cancellation and leader change"
 )
 
 // The nightly suite tries every commit.
-func TestEachOperationEndsDoneOrUndoneAtEverySixthCommit(t *testing.T) { checkOperations(t, 1, 6) }
+func TestEachOperationEndsDoneOrUndoneAtEverySixthCommit(t *testing.T) {
+	checkOperations(t, 1, 6, leaderChange, cancellation)
+}
 
 // checkOperations disturbs each registered operation after commits that are stride apart, each time in a new cluster.
-func checkOperations(t *testing.T, servers int, stride uint64) {
+func checkOperations(t *testing.T, servers int, stride uint64, disturbances ...disturbance) {
 	var registered []string
 	servertest.InBubble(t, func(t *testing.T) { registered = servertest.NewHost(t).Server.Operations() })
 	all := examples(t)
@@ -50,13 +54,13 @@ func checkOperations(t *testing.T, servers int, stride uint64) {
 		}
 		for name, e := range all[operation] {
 			t.Run(operation+" "+name, func(t *testing.T) {
-				checkExample(t, servers, stride, e)
+				checkExample(t, servers, stride, e, disturbances)
 			})
 		}
 	}
 }
 
-func checkExample(t *testing.T, servers int, stride uint64, e example) {
+func checkExample(t *testing.T, servers int, stride uint64, e example, disturbances []disturbance) {
 	var total uint64
 	var before, done []string
 	servertest.InBubble(t, func(t *testing.T) {
@@ -70,7 +74,7 @@ func checkExample(t *testing.T, servers int, stride uint64, e example) {
 			t.Fatalf("the operation has changed %q into %q", before, done)
 		}
 	})
-	for _, d := range []disturbance{leaderChange, cancellation} {
+	for _, d := range disturbances {
 		for commits := min(stride/2, total); commits <= total && !t.Failed(); commits += stride {
 			servertest.RunInBubble(t, fmt.Sprintf("%s after %d", d, commits), func(t *testing.T) {
 				w := newWorld(t, servers)
@@ -83,7 +87,7 @@ func checkExample(t *testing.T, servers int, stride uint64, e example) {
 // check compares the cluster with its facts before the operation, and after an undisturbed one.
 func (w *world) check(task *api.TaskInfo, d disturbance, before, done []string) {
 	got, want := w.facts(), done
-	if task.State == cluster.TaskCancelled && d == cancellation {
+	if task.State == cluster.TaskCancelled && d != leaderChange {
 		want = before
 		if w.keeps != nil {
 			got, want = w.keeps(got, before, done), nil
@@ -118,16 +122,14 @@ func newWorld(t *testing.T, servers int) *world {
 	w := &world{Host: servertest.MakeHost(t, func(s *servertest.StubImages, _ builder.Config) (deploy.Images, error) {
 		return siteImages{servertest.TaggedImages{StubImages: s}}, nil
 	})}
-	w.Agent.Programs = &servertest.StubPrograms{Logins: map[cluster.VolumeID]string{}}
+	w.Agent.Programs = &servertest.StubPrograms{Logins: map[cluster.VolumeID]string{}, Replicates: true}
 	w.Proposing = func(s *store.Store, _ command.Command) error {
 		if disturb := w.disturb.Load(); disturb != nil {
 			return (*disturb)(s)
 		}
 		return nil
 	}
-	if servers > 1 {
-		w.RaftTimeout = servertest.SteadyLead
-	}
+	w.RaftTimeout = servertest.SteadyLead
 	w.servers = servertest.GrowGroup(t, w.Host, servers)
 	for _, h := range w.servers {
 		h.Agent.Disk.With(func() { h.Agent.Disk.Dump = "rows" })
@@ -164,16 +166,18 @@ func taskSince(st *cluster.State, index uint64) *cluster.Task {
 func (w *world) run(start func(), d disturbance, commits uint64) *api.TaskInfo {
 	first := w.leader()
 	began, old := first.Server.Store.State().Index(), first.Server.Store
+	var deposed atomic.Bool
 	w.disturb.Store(new(func(s *store.Store) error {
 		st := s.State()
 		switch t := taskSince(st, began); {
 		case s != old || t == nil || t.State != cluster.TaskRunning || st.Index() < t.Index+commits:
 		case d == "":
 			w.commits.Store(st.Index() - t.Index)
-		case d == leaderChange: // this leader commits nothing more
+		case d == leaderChange || d == both && t.CancelledBy != "" && st.Index() > t.Index+commits+commits%7:
 			w.disturbed.Store(true)
+			deposed.Store(true) // this leader commits nothing more
 			return control.ErrNotLeading
-		case d == cancellation && !w.disturbed.Swap(true):
+		case !w.disturbed.Swap(true):
 			_, _ = s.Propose(w.T.Context(), command.CancelTask{By: control.Platform(), ID: t.ID}) // refused if the task has just ended
 			servertest.PassTime(time.Millisecond)
 		}
@@ -182,7 +186,7 @@ func (w *world) run(start func(), d disturbance, commits uint64) *api.TaskInfo {
 	var client sync.WaitGroup
 	client.Go(start)
 	for limit := time.Now().Add(10 * time.Minute); time.Now().Before(limit); servertest.PassTime(100 * time.Millisecond) {
-		if d == leaderChange && w.disturbed.Load() && first.Server.Store == old {
+		if deposed.Load() && first.Server.Store == old {
 			first.Stop()
 			first.Start()
 		}
@@ -246,7 +250,7 @@ func (w *world) describeApp(st *cluster.State, app *cluster.App) string {
 		text += fmt.Sprint(" upgrade=", u.Phase, " serves=", u.Serves)
 	}
 	if app.Pair != nil {
-		text += fmt.Sprint(" paused=", app.Pair.Paused)
+		text += fmt.Sprint(" paused=", app.Pair.Paused, " swapped=", app.Service.Swapped)
 	}
 	return text
 }

@@ -48,7 +48,7 @@ func (m *Manager) ChooseForDatabase(ctx context.Context, r *control.Report, name
 		return nil, err
 	}
 	m.warnOfLoss(ctx, r, k, to)
-	if err := k.catchUp(ctx, to); err != nil {
+	if err := k.catchUp(ctx, to); err != nil && ctx.Err() == nil {
 		r.Warn("the latest changes of " + string(name) + " are not backed up: " + control.FailureText(err))
 	}
 	return k.choose(to)
@@ -74,7 +74,7 @@ func (m *Manager) ChooseInPlace(ctx context.Context, r *control.Report, app *clu
 	}
 	m.warnOfLoss(ctx, r, k, to)
 	if _, logs := k.schedule(); logs { // without a log, this would back up the data that is to be replaced, and restore that
-		if err := k.catchUp(ctx, to); err != nil {
+		if err := k.catchUp(ctx, to); err != nil && ctx.Err() == nil {
 			r.Warn("the latest changes of " + string(app.Name) + " are not backed up: " + control.FailureText(err))
 		}
 	}
@@ -115,6 +115,10 @@ func (m *Manager) ChooseForCopy(ctx context.Context, c cluster.VolumeCopy) (*Res
 func (k *archiveKeeper) choose(moment time.Time) (*Restoration, error) {
 	all := k.replicator.Pieces()
 	spans, refused := all.Summary().Spans, cluster.NotFound("data_backup", "nothing was restored")
+	if len(spans) == 0 && k.Store.State().ArchiveBefore(k.record()) != nil {
+		return nil, refused.Because("%s was restored in place, and gets its next backup as soon as it runs", k.record().App).
+			WithFix("try again then, or give an earlier time from this list", "paas volumes backups -a %s", k.record().App)
+	}
 	if len(spans) == 0 {
 		return nil, refused.Because("no backup of %s is complete", k.record().App).
 			WithFix("see why", "paas volumes backups -a %s", k.record().App)

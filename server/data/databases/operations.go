@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/data/nodeio"
+	"paas/store/command"
 )
 
 func (s *Manager) operations() []control.Operation {
@@ -60,7 +61,11 @@ func (s *Manager) createInTask(ctx context.Context, a *control.Attempt) (*api.De
 		return nil, err
 	}
 	res = cmp.Or(res, &api.DeployResult{App: app.Name, URL: s.AppURL(st, app.Name), Release: app.Current})
-	return s.Finish(ctx, a.Report, app.Name, res, s.openService(ctx, a.Report, app.Name, standbyOf(in)))
+	if err = s.openService(ctx, a.Report, app.Name, standbyOf(in)); err != nil || restored == nil {
+		return s.Finish(ctx, a.Report, app.Name, res, err)
+	}
+	a.Report.Done(restoredText(app.Name), res)
+	return res, nil
 }
 
 // cancelCreation lets a database start once its volume may have data, because that would stay behind.
@@ -80,8 +85,31 @@ func cancelCreation(ctx context.Context, a *control.Attempt) (control.Cancellati
 
 // cleanUpCreation removes a database that an earlier attempt has recorded, unless it runs.
 func (s *Manager) cleanUpCreation(ctx context.Context, a *control.Attempt, _ error) error {
-	if app := created(a); app != nil && len(a.Results().Copies) == 0 {
+	if len(a.Results().Copies) > 0 {
+		return nil
+	}
+	if app := created(a); app != nil {
 		return s.undo(ctx, app.Name)
+	}
+	return s.removeVolumes(ctx, a.Results().Volumes, func(v *cluster.Volume) bool { return !v.Written })
+}
+
+// removeVolumes waits until a step's destroyed database is gone, and destroys the disposable volumes that it has left.
+func (s *Manager) removeVolumes(ctx context.Context, own []cluster.VolumeID, disposable func(*cluster.Volume) bool) error {
+	for v := range s.Store.State().Volumes() {
+		if !slices.Contains(own, v.ID) {
+			continue
+		}
+		err := s.Until(ctx, func(st *cluster.State) (_ bool, err error) {
+			app := st.LookupApp(v.App)
+			if now := st.VolumeByID(v.App, v.ID); app == nil && now != nil && !now.Destroyed && disposable(now) {
+				_, err = s.Store.Propose(ctx, command.DestroyVolume{By: s.CleanupBy(ctx), App: now.App, Name: now.Name})
+			}
+			return app == nil || !app.Destroying, err
+		})
+		if err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -131,7 +131,7 @@ func (s *Manager) RestoreService(ctx context.Context, r *control.Report, v *clus
 	if err != nil {
 		return volumes.CopyResult{Result: res, Err: err}
 	}
-	return volumes.CopyResult{Text: s.LiveText(v.App, res.Release), Result: res}
+	return volumes.CopyResult{Text: restoredText(v.App), Result: res}
 }
 
 // fillAndRelease fills v unless it is complete, and rolls out the first release of its service.
@@ -164,4 +164,8 @@ func (s *Manager) fillAndRelease(
 // restoreDescription describes the first release of a restored service. from is nil if the archive has expired.
 func restoreDescription(from *cluster.Archive, moment time.Time) string {
 	return fmt.Sprintf("Restore %s as of %s", cmp.Or(from, &cluster.Archive{App: "a backup"}).App, format.Second(moment))
+}
+
+func restoredText(name cluster.AppName) string {
+	return fmt.Sprintf("database %s is live with the restored data", name)
 }

@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/data/nodeio"
-	"paas/store/command"
 )
 
 func (s *Manager) upgradeInTask(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
@@ -83,9 +81,12 @@ func (s *Manager) cleanUpUpgrade(ctx context.Context, a *control.Attempt, failur
 // removeSuccessor destroys the database that a step has created for an upgrade, with its partial copy of the data. It
 // refuses one that an app uses or that has taken over.
 func (s *Manager) removeSuccessor(ctx context.Context, a *control.Attempt) error {
-	next := created(a)
+	next, discarded := created(a), []cluster.VolumeID(nil)
 	if next == nil {
-		return nil
+		if !a.Load(&discarded) { // a user has destroyed it, which keeps its data
+			return nil
+		}
+		return s.removeVolumes(ctx, discarded, anyVolume)
 	}
 	err := s.Until(ctx, func(st *cluster.State) (bool, error) { // settleUpgrade ends the replication
 		old, now := st.LookupApp(a.App), st.AppWithID(next.Identity())
@@ -97,14 +98,18 @@ func (s *Manager) removeSuccessor(ctx context.Context, a *control.Attempt) error
 	if err != nil {
 		return err
 	}
-	volumes := slices.Collect(s.Store.State().VolumesOf(next.Name))
+	for v := range s.Store.State().VolumesOf(next.Name) {
+		if v.Attached() && !v.CreatedAt.Before(next.CreatedAt) {
+			discarded = append(discarded, v.ID)
+		}
+	}
+	if err := a.Save(ctx, discarded); err != nil {
+		return err
+	}
 	if err := s.remove(ctx, next.Name); err != nil {
 		return err
 	}
-	for _, v := range volumes {
-		if err == nil && v.Attached() && !v.CreatedAt.Before(next.CreatedAt) {
-			_, err = s.Store.Propose(ctx, command.DestroyVolume{By: s.CleanupBy(ctx), App: v.App, Name: v.Name})
-		}
-	}
-	return err
+	return s.removeVolumes(ctx, discarded, anyVolume)
 }
+
+func anyVolume(*cluster.Volume) bool { return true }

@@ -21,7 +21,7 @@ func (m *Manager) operations() []control.Operation {
 		control.Releasing("git", pipeline.DescribeDeployment, func(ctx context.Context, a *control.Attempt) (*api.DeployResult, error) {
 			return m.DeployGit(ctx, a.App, *a.Step.Git, a.Report.Send)
 		}),
-		{Name: "source", Describe: pipeline.DescribeDeployment, Run: m.followSource, Cancel: m.cancelSource},
+		{Name: "source", Describe: pipeline.DescribeDeployment, Run: m.followSource, Follows: firstDeployment, Cancel: m.cancelSource},
 	}
 }
 
@@ -56,6 +56,21 @@ func (m *Manager) followSource(ctx context.Context, a *control.Attempt) (*api.De
 		}
 	}
 	return nil, cluster.Conflict("source", "the deployment of %s has not started", a.App).WithHint("see the app's Source page")
+}
+
+// firstDeployment returns an app's first deployment, if it has one, and the builds before that.
+func firstDeployment(st *cluster.State, app cluster.AppName) (r cluster.StepResults) {
+	var began time.Time
+	for x := range st.Deployments(app) {
+		r.Deployments, began = []cluster.DeploymentID{x.ID}, x.CreatedAt
+		break
+	}
+	for b := range st.Builds(app) {
+		if began.IsZero() || !b.CreatedAt.After(began) {
+			r.Builds = append(r.Builds, b.ID)
+		}
+	}
+	return r
 }
 
 // notDeployed returns an error if the source of an app has given up its commit.
