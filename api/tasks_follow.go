@@ -136,6 +136,9 @@ func (c *Client) reconnect(ctx context.Context, f *taskFollower, first error) (*
 		}
 		if f.failure = nil; f.heard.IsZero() { // there is no sign that the task has started
 			f.failure = failure
+			if e, ok := errors.AsType[*cluster.Error](first); ok && cluster.KindOf(err) == cluster.KindUnavailable {
+				return nil, new(*e).WithFix("before you try again, see whether it has started", "paas tasks watch %s", f.id)
+			}
 			return nil, first
 		}
 		return nil, TaskContinues(f.id, err)
@@ -153,7 +156,8 @@ func (c *Client) interrupt(ctx context.Context, f *taskFollower) error {
 	asking, stop := context.WithTimeout(context.WithoutCancel(ctx), abandonTimeout)
 	defer stop()
 	err := c.InterruptTask(asking, f.id)
-	if err == nil || f.heard.IsZero() && asking.Err() == nil && cluster.KindOf(err) != cluster.KindConflict {
+	unknown := asking.Err() != nil || f.sent.Load() && cluster.KindOf(err) == cluster.KindUnavailable
+	if err == nil || f.heard.IsZero() && !unknown && cluster.KindOf(err) != cluster.KindConflict {
 		return ctx.Err()
 	}
 	why := err.Error()

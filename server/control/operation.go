@@ -111,22 +111,12 @@ func CancelWork(ctx context.Context, a *Attempt) (Cancellation, error) {
 		}
 	}
 	for _, id := range runs {
-		errs = append(errs, a.stopRun(ctx, id))
+		_, err := a.Store.Propose(ctx, command.StopRun{By: a.By(ctx), ID: id})
+		errs = append(errs, err)
 	}
 	return Stopped, errors.Join(slices.DeleteFunc(errs, func(err error) bool { // that work has ended
 		return cluster.KindOf(err) == cluster.KindConflict || cluster.KindOf(err) == cluster.KindNotFound
 	})...)
-}
-
-// stopRun returns when a run has ended, because the next task on its data must not overlap with it.
-func (a *Attempt) stopRun(ctx context.Context, id cluster.AllocationID) error {
-	if _, err := a.Store.Propose(ctx, command.StopRun{By: a.By(ctx), ID: id}); err != nil {
-		return err
-	}
-	return a.Until(ctx, func(st *cluster.State) (bool, error) {
-		run, gone := st.Allocation(id)
-		return gone != nil || !run.Live(), nil
-	})
 }
 
 // CancelRelease is CancelWork for a step that is complete with one rollout.

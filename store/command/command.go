@@ -75,7 +75,7 @@ func Apply(s *cluster.State, index uint64, c Command) (*cluster.State, Outcome, 
 	revokeOrphanedCredentials(c.by(), s, d)
 	d.RemoveEmptyProjects(s)
 	d.AssignProjectIDs(s, c.by().At)
-	keepTasksOfExpiredTokens(c.by(), s, d)
+	keepTasksOfExpiredTokens(c, s, d)
 	recordStepResults(c.by(), s, d)
 	out.Index = index
 	return d.State(), out, nil

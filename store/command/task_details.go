@@ -47,12 +47,16 @@ func keepTasksOf(d *cluster.Draft, token cluster.Token) {
 }
 
 // keepTasksOfExpiredTokens follows every command, because several of them remove the tokens that have expired.
-func keepTasksOfExpiredTokens(b By, before *cluster.State, d *cluster.Draft) {
+func keepTasksOfExpiredTokens(c Command, before *cluster.State, d *cluster.Draft) {
+	switch c.(type) {
+	case RevokeToken, SetPassword, ResetLogin: // these revoke expired tokens too
+		return
+	}
 	if !d.CredentialsChanged(before) {
 		return
 	}
 	for t := range before.Tasks() {
-		if token, err := before.Token(t.Token); err == nil && token.Expired(b.At) && d.State().TokenOf(t) == nil {
+		if token, err := before.Token(t.Token); err == nil && token.Expired(c.by().At) && d.State().TokenOf(t) == nil {
 			keepTasksOf(d, *token)
 		}
 	}

@@ -37,6 +37,7 @@ type Manager struct {
 	services   *api.Services
 	operations map[string]control.Operation
 	outputs    sync.Map // *output by cluster.TaskID
+	admissions sync.Map // *admission by admissionKey
 }
 
 // New returns a Manager. It starts nothing.
@@ -110,6 +111,7 @@ func (m *Manager) InterruptTask(ctx context.Context, id cluster.TaskID) error {
 }
 
 func (m *Manager) requestCancellation(ctx context.Context, c command.CancelTask) error {
+	_ = m.settleAdmission(ctx, c.ID) // a refused task is not found
 	_, err := m.Task(ctx, c.ID)
 	if err == nil {
 		_, err = m.Store.Propose(ctx, c)

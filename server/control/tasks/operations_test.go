@@ -179,7 +179,7 @@ func (w *world) run(start func(), d disturbance, commits uint64) *api.TaskInfo {
 			return control.ErrNotLeading
 		case !w.disturbed.Swap(true):
 			_, _ = s.Propose(w.T.Context(), command.CancelTask{By: control.Platform(), ID: t.ID}) // refused if the task has just ended
-			servertest.PassTime(time.Millisecond)
+			<-time.After(time.Millisecond)                                                        // PassTime cannot overlap with that of the loop below
 		}
 		return nil
 	}))

@@ -3,6 +3,7 @@ package tasks
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"paas/api"
 	"paas/api/rest"
@@ -21,6 +22,9 @@ func (m *Manager) Perform(ctx context.Context, s control.Step, uploads api.Uploa
 	if chosen != "" && !idRE().MatchString(chosen) {
 		return nil, notStarted().Because("%s must be 12 to 32 lowercase letters and digits", rest.HeaderTask)
 	}
+	id := cluster.TaskID(cmp.Or(chosen, identity.NewID()))
+	admitted, end := m.admit(ctx, id)
+	defer end()
 	if s.App != "" {
 		if _, _, err := m.FindApp(ctx, s.App); err != nil {
 			return nil, err
@@ -38,7 +42,9 @@ func (m *Manager) Perform(ctx context.Context, s control.Step, uploads api.Uploa
 	if m.Store.State().Settings().FeatureLevel < cluster.LevelTaskResults {
 		return m.operations[s.Name()].Run(ctx, m.attempt("", s, s.App, report))
 	}
-	id := cluster.TaskID(cmp.Or(chosen, identity.NewID()))
+	if admitted.decided.Swap(true) {
+		return nil, notStarted().Because("its client has given up this connection")
+	}
 	if t, err := m.Store.State().Task(id); err == nil && t.Token != rest.ActorFrom(ctx).Token {
 		return nil, notStarted().Because("another task has the ID %s", id)
 	}
@@ -47,6 +53,8 @@ func (m *Manager) Perform(ctx context.Context, s control.Step, uploads api.Uploa
 	if err := m.start(ctx, id, d); err != nil {
 		return nil, err
 	}
+	admitted.output.Store(f.of)
+	admitted.settle()
 	outlasts := chosen != "" && ctx.Err() == nil // otherwise the client's interruption may have come before the task
 	res, err := m.follow(ctx, id, f, report)
 	if ctx.Err() != nil && !outlasts && cluster.KindOf(context.Cause(ctx)) != cluster.KindUnavailable && !rest.ActorFrom(ctx).Platform {
@@ -89,16 +97,29 @@ func (m *Manager) interrupt(ctx context.Context, id cluster.TaskID) {
 }
 
 func (m *Manager) WatchTask(ctx context.Context, id cluster.TaskID, after uint64, send func(api.Progress)) (*api.DeployResult, error) {
+	report := control.NewReport(send)
+	if err := reportRefusal(report, id, m.settleAdmission(ctx, id)); err != nil {
+		return nil, err
+	}
 	info, err := m.Task(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	f, report := m.outputOf(id).follow(after), control.NewReport(send)
+	f := m.outputOf(id).follow(after)
 	defer f.close()
 	if info.State == cluster.TaskRunning || after > 0 { // so that the client knows that it has reached the task
 		report.Send(api.Progress{Kind: api.ProgressWaiting, Task: id})
 	}
-	return m.follow(ctx, id, f, report)
+	res, err := m.follow(ctx, id, f, report)
+	return res, cmp.Or(reportRefusal(report, id, f.of.refusalOr(nil)), err)
+}
+
+// reportRefusal sends refusal, unless it is nil, as the last event of a task, and returns it.
+func reportRefusal(r *control.Report, id cluster.TaskID, refusal error) error {
+	if e, ok := errors.AsType[*cluster.Error](refusal); ok {
+		r.Send(api.Progress{Kind: api.ProgressFailed, Task: id, Error: e})
+	}
+	return refusal
 }
 
 // follow reports the progress of a task, and returns its result. A last event that names the task is that of the task

@@ -247,6 +247,11 @@ func TestCancellingAnApplyStopsItsMigration(t *testing.T) {
   migrate: {image: x, command: [ok]}
   web: {image: x, depends_on: {migrate: {condition: service_completed_successfully}}}`)}})
 		h.Await("the migration runs", func() bool { return h.Agent.Running("shop-migrate") == 1 })
+		h.Must(h.Client.InterruptTask(t.Context(), id))
+		servertest.PassTime(5 * time.Second)
+		if running, err := h.Client.Tasks(t.Context()); len(running) != 1 || h.Agent.Running("shop-migrate") != 1 {
+			t.Fatalf("an interruption has ended the task or its migration: %+v, %v", running, err)
+		}
 		if h.WantTask(id, cluster.TaskCancelled); h.Agent.Running("shop-migrate") != 0 {
 			t.Error("the migration still runs")
 		}
@@ -284,14 +289,43 @@ func TestAnApplyStopsWhenItsUserLeavesTheProject(t *testing.T) {
 func TestAClientReconnectsBeforeItHasAResponse(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
 		h, network := servertest.NewHost(t), &link{}
-		var cut sync.Once
-		h.Proposing = func(_ *store.Store, c command.Command) error {
-			if _, begins := c.(command.AdvanceTask); begins {
-				cut.Do(func() { servertest.PassTime(time.Millisecond); network.cutFor(5 * time.Second) })
-			}
-			return nil
-		}
-		h.Restart()
+		beforeAnyResponse(h, func() { network.cutFor(5 * time.Second) })
 		h.Must(servertest.ErrorOf(network.client(h).ApplyProject(t.Context(), h.Translate(`services: {a: {image: x}}`), nil, nil)))
+	})
+}
+
+func TestRevokingAnExpiredTokenStopsItsTask(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		token, err := h.Client.CreateToken(t.Context(), api.CreateToken{Name: "leaked", Scope: cluster.ScopeDeploy, TTL: time.Minute})
+		h.Must(err)
+		servertest.PassTime(55 * time.Second)
+		id := h.StartTask(h.As(token.Text), gatedProject(h))
+		servertest.PassTime(10 * time.Second)
+		h.Must(h.Client.RevokeToken(t.Context(), token.Token.ID))
+		wantFailure(h, id, 0, "revoked")
+	})
+}
+
+// beforeAnyResponse calls f when the first task begins.
+func beforeAnyResponse(h *servertest.Host, f func()) {
+	var once sync.Once
+	h.Proposing = func(_ *store.Store, c command.Command) error {
+		if _, begins := c.(command.AdvanceTask); begins {
+			once.Do(func() { servertest.PassTime(time.Millisecond); f() })
+		}
+		return nil
+	}
+	h.Restart()
+}
+
+func TestAnInterruptionThatReachesNoServerNamesTheTask(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h, network := servertest.NewHost(t), &link{}
+		ctx, interrupt := context.WithCancel(t.Context())
+		defer interrupt()
+		beforeAnyResponse(h, func() { time.AfterFunc(time.Second, interrupt); network.cutFor(20 * time.Second) })
+		_, err := network.client(h).ApplyProject(ctx, h.Translate(`services: {a: {image: x}}`), nil, nil)
+		servertest.WantText(t, servertest.WantKind(t, err, cluster.KindConflict, api.CodeTaskContinues).Hint, "paas tasks watch")
 	})
 }

@@ -3,6 +3,7 @@ package tasks
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -86,10 +87,28 @@ func (s *step) run(term context.Context) (*api.DeployResult, error) {
 			return res, nil
 		}
 	}
+	if err == control.ErrTaskCancelled || err != nil && s.denied {
+		s.awaitRuns(term)
+	}
 	if cleanUp := s.operation().CleanUp; err != nil && cleanUp != nil {
 		s.undo(term, func(ctx context.Context, a *control.Attempt) error { return cleanUp(ctx, a, err) })
 	}
 	return res, err
+}
+
+// awaitRuns keeps the task's locks until the runs of a stopped step have ended, because they may write to its data.
+func (s *step) awaitRuns(term context.Context) {
+	ctx, cancel := context.WithTimeout(term, finishTime)
+	defer cancel()
+	_ = s.Until(ctx, func(st *cluster.State) (bool, error) { // the task ends in either case
+		if s.requestIn(st) > s.handled {
+			s.cancel(term)
+		}
+		return !slices.ContainsFunc(s.newAttempt().Results().Runs, func(id cluster.AllocationID) bool {
+			run, gone := st.Allocation(id)
+			return gone == nil && run.Live()
+		}), nil
+	})
 }
 
 // cancelAgain is cancel after the operation has returned.
@@ -103,7 +122,9 @@ func (s *step) cancelAgain(term context.Context) {
 // cancel passes the users' request to the operation.
 func (s *step) cancel(term context.Context) {
 	before := s.response
-	s.handled = s.requestIn(s.Store.State())
+	if s.handled = s.requestIn(s.Store.State()); before == control.AlreadyDone {
+		return
+	}
 	s.undo(term, func(ctx context.Context, a *control.Attempt) (err error) {
 		a.Interrupted = s.handled != toCancel
 		s.response, err = s.operation().Cancel(ctx, a)
