@@ -9,9 +9,6 @@ import (
 	"github.com/docker/docker/api/types/events"
 )
 
-// ErrNoHistory means that the engine does not remember the events around the exit of a container.
-var ErrNoHistory = errors.New("the exit is not in Docker's history of events")
-
 // ExitedByItself reads Docker's last 256 events. It uses no filter, because the oldest one shows how far they reach back.
 func (d *Docker) ExitedByItself(ctx context.Context, id string, since time.Time) (bool, error) {
 	if err := d.negotiate(ctx); err != nil {
@@ -30,13 +27,10 @@ func (d *Docker) ExitedByItself(ctx context.Context, id string, since time.Time)
 			complete = complete || m.TimeNano <= since.UnixNano()
 			exited = exited || complete && m.Actor.ID == id && m.Action == events.ActionDie
 		case err := <-errs:
-			switch {
-			case !errors.Is(err, io.EOF):
-				return false, d.engineError(err)
-			case !exited:
-				return false, ErrNoHistory
+			if errors.Is(err, io.EOF) {
+				return exited, nil
 			}
-			return true, nil
+			return false, d.engineError(err)
 		}
 	}
 }

@@ -124,8 +124,8 @@ type Engine interface {
 	// Watch calls news for each event of the cluster's containers, until ctx ends or the engine disconnects. It calls
 	// connected once, when the subscription is active.
 	Watch(ctx context.Context, connected func(), news func(Event)) error
-	// ExitedByItself reports whether a container has exited without a signal since a time. It returns ErrNoHistory if it cannot
-	// tell, because the engine remembers only recent events, and none from before its own start.
+	// ExitedByItself reports whether the engine remembers the exit of a container and all events since a time, and no signal
+	// that has ended it. It remembers only recent events, and none from before its own start.
 	ExitedByItself(ctx context.Context, id string, since time.Time) (bool, error)
 }
 

@@ -338,6 +338,20 @@ func (r *replica) exitedAs(ctx context.Context, c engine.Container) (happening, 
 	return r.finishAs(ctx, c)
 }
 
+// signalMargin covers the 10 s that "docker stop" waits by default.
+const signalMargin = 15 * time.Second
+
+// exitedByItself asks the engine about an exit that was not observed. The exit code is no evidence, because a worker also
+// exits with 0 when its host shuts down. In doubt, the replica starts again.
+func (r *replica) exitedByItself(ctx context.Context, c engine.Container) bool {
+	since := cluster.Later(c.StartedAt, c.FinishedAt.Add(-engine.StopGrace(r.assignment().Process)-signalMargin))
+	own, err := r.runtime.Engine.ExitedByItself(ctx, c.ID, since)
+	if err != nil {
+		r.log.Warn("cause of an exit not read", "container", c.ID, "err", err)
+	}
+	return own
+}
+
 // finishAs removes the container of a replica that does not start again. Its logs remain readable.
 func (r *replica) finishAs(ctx context.Context, c engine.Container) (happening, []string) {
 	log := r.tail(ctx, c.ID)

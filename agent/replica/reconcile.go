@@ -40,7 +40,6 @@ type Reconciler struct {
 	// Used only by Run's goroutine.
 	sweeping map[string]chan struct{} // containers being removed, closed when done
 	removals *removals
-	listed   bool           // a pass has listed the containers
 	work     sync.WaitGroup // replicas, and removals of containers and volumes
 }
 
@@ -159,9 +158,6 @@ func (m *Reconciler) pass(ctx context.Context) (fresh bool, err error) {
 	all, err := m.shared.runtime.Containers.List(ctx)
 	if err != nil {
 		return false, fmt.Errorf("list containers: %w", err)
-	}
-	if !m.listed {
-		m.listed, m.shared.uptimes = true, m.readUptimes(ctx, all)
 	}
 	m.updateSharing(set)
 	have := m.known()

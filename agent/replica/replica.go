@@ -55,7 +55,6 @@ type shared struct {
 	pins         *images.Pins // of images
 	inventory    *Inventory   // may be nil
 	watched      watchClock
-	uptimes      []uptime // set once, before the first replica starts
 	trackProcess func(id cluster.AllocationID, pid int)
 	logs         *logs.Collector // nil: none is kept
 	log          *slog.Logger

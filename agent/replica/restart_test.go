@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"paas/agent/engine/enginetest"
-	"paas/api/mesh"
 	"paas/cluster"
 )
 
@@ -73,42 +72,6 @@ func TestAnExitWhileTheAgentIsDownIsFinalIfNothingCausedIt(t *testing.T) {
 			time.Sleep(time.Minute)
 			synctest.Wait()
 			if o := n.last().Observation; o.Result != c.want || (o.State == cluster.AllocationHealthy) != (c.want == "") {
-				t.Errorf("%s: %+v", name, o)
-			}
-		})
-	}
-}
-
-func TestASeedStaysCompletedAcrossARestartOfDocker(t *testing.T) {
-	for name, c := range map[string]struct {
-		ran, outlasted time.Duration
-		webCode        int
-		want           cluster.RunStatus
-	}{
-		"a seed":                         {time.Minute, 10 * time.Minute, 143, cluster.RunSucceeded},
-		"a slow shutdown":                {time.Minute, 90 * time.Second, 137, ""},
-		"a power loss during a shutdown": {time.Minute, 10 * time.Minute, exitUnknown, ""},
-		"a worker that was stopped":      {2 * time.Hour, 10 * time.Minute, 143, ""},
-	} {
-		inBubble(t, func(n *node) {
-			seed, web := enginetest.Assignment("a-1", enginetest.Sleep()...), enginetest.Assignment("a-2", enginetest.Sleep()...)
-			seed.Type, seed.Process.Port, seed.Process.Container = "seed", 0, &cluster.Container{Restart: cluster.RestartOnFailure}
-			for _, set := range []*mesh.AssignmentSet{enginetest.SetOf(seed), enginetest.SetOf(seed, web)} {
-				n.begin(set)
-				time.Sleep(5 * time.Second)
-				n.stop()
-			}
-			time.Sleep(c.ran)
-			n.fake.Kill("c1", 0)
-			time.Sleep(c.outlasted)
-			n.fake.Kill("c2", c.webCode)
-			n.fake.SetDown()
-			n.fake.SetUp()
-			n.begin(enginetest.SetOf(seed, web))
-			defer n.stop()
-			time.Sleep(time.Minute)
-			synctest.Wait()
-			if o, _ := n.m.shared.board.Get(seed.ID); o.Observation.Result != c.want || (len(n.fake.All()) == 2) != (c.want == "") {
 				t.Errorf("%s: %+v", name, o)
 			}
 		})

@@ -36,8 +36,8 @@ type fakeContainer struct {
 	engine.Container
 	spec engine.Spec
 	logs []engine.Entry
-	// signalled is set after a signal, and forgotten once the engine has been down and so has lost its events.
-	signalled, forgotten bool
+	// doubtful is set after a signal, and once the engine has been down and so has forgotten its events.
+	doubtful bool
 }
 
 // New returns a running engine without images, containers or volumes.
@@ -66,7 +66,7 @@ func (f *Fake) SetDown() {
 	f.Mu.Lock()
 	f.down = true
 	for _, c := range f.containers {
-		c.forgotten = true
+		c.doubtful = true
 	}
 	for _, w := range f.watchers {
 		close(w)
@@ -192,7 +192,7 @@ func (f *Fake) Stop(ctx context.Context, id string, grace time.Duration) error {
 		}
 		return nil
 	}
-	c.signalled = true
+	c.doubtful = true
 	code := 143
 	if programs()[strings.Join(c.spec.Assignment.Process.Command, " ")].ignoresTERM {
 		f.Mu.Unlock()
@@ -283,10 +283,7 @@ func (f *Fake) ExitedByItself(_ context.Context, id string, _ time.Time) (bool, 
 	}
 	defer f.Mu.Unlock()
 	c := f.containers[id]
-	if c != nil && c.forgotten {
-		return false, engine.ErrNoHistory
-	}
-	return c != nil && !c.Running && !c.Created && !c.signalled, nil
+	return c != nil && !c.Running && !c.Created && !c.doubtful, nil
 }
 
 func (f *Fake) Logs(_ context.Context, id string, q engine.LogQuery, line func(engine.Entry) error) error {
@@ -332,7 +329,7 @@ func (f *Fake) Signal(id string, code int) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
 	c := f.containers[id]
-	c.signalled = true
+	c.doubtful = true
 	for _, w := range f.watchers {
 		w <- engine.Event{Container: c.ID, Allocation: c.Allocation, Killed: true}
 	}
