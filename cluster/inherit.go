@@ -28,7 +28,7 @@ var characterClassRE = Pattern(`\[[^\]]*\]`)
 // covers reports whether in selects every variable that entry can select. In doubt it does not.
 func (in Inherit) covers(entry string) bool {
 	if !isPattern(entry) {
-		return in.Selects(entry)
+		return in.Names(entry) // the variable may have a secret, which no pattern passes on
 	}
 	// Only a * can match the wildcards in this text, and so it also matches whatever they stand for.
 	text := characterClassRE().ReplaceAllString(entry, "?")

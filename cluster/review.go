@@ -49,14 +49,6 @@ func (r ReviewSettings) RevokedBy(next ReviewSettings) bool {
 		slices.ContainsFunc(r.Inherit, func(entry string) bool { return !Inherit(next.Inherit).covers(entry) })
 }
 
-// UnnamedBy returns the variables that r names in full, and next does not. Even if a pattern of next matches such a
-// variable, review apps lose it if it needs its name; see Inherit.Names.
-func (r ReviewSettings) UnnamedBy(next ReviewSettings) []string {
-	return slices.DeleteFunc(slices.Clone(r.Inherit), func(entry string) bool {
-		return isPattern(entry) || Inherit(next.Inherit).Names(entry)
-	})
-}
-
 // Reviews holds the review settings of an app and its open reviews.
 type Reviews struct {
 	ReviewSettings

@@ -176,17 +176,10 @@ func turnOn(ctx context.Context, in *command.Invocation) error {
 // confirmRevocation asks before a change of the settings that replaces existing review apps.
 func confirmRevocation(ctx context.Context, in *command.Invocation, before *api.ReviewList, wanted cluster.ReviewSettings) error {
 	exists := slices.ContainsFunc(before.Reviews, func(r api.ReviewInfo) bool { return r.App != "" || r.Project != "" })
-	if !exists || before.Settings == nil {
+	if !exists || before.Settings == nil || !before.Settings.RevokedBy(wanted) {
 		return nil
 	}
-	if before.Settings.RevokedBy(wanted) {
-		return in.Confirm(ctx, "Review apps lose access to a variable or to the data. Destroy them with their data, and create them again?")
-	}
-	if keys := before.Settings.UnnamedBy(wanted); len(keys) > 0 { // only the server knows which of them are secrets
-		return in.Confirm(ctx, "If "+strings.Join(keys, " or ")+" can hold a generated secret or belongs to a link, "+
-			"review apps are destroyed with their data, and created again. Continue?")
-	}
-	return nil
+	return in.Confirm(ctx, "Review apps lose access to a variable or to the data. Destroy them with their data, and create them again?")
 }
 
 func turnOff(ctx context.Context, in *command.Invocation) error {

@@ -40,8 +40,7 @@ func (c SetReviews) apply(d *cluster.Draft) (Outcome, error) {
 			return Outcome{}, errUnchanged
 		}
 	}
-	revoked := reviews.RevokedBy(settings) ||
-		slices.ContainsFunc(reviews.UnnamedBy(settings), func(key string) bool { return c.needsName(s, key) })
+	revoked := reviews.RevokedBy(settings)
 	if reviews.Open = slices.Clone(reviews.Open); revoked || !slices.Equal(reviews.Inherit, settings.Inherit) {
 		retryTrusted(s, u, &reviews)
 	}
@@ -57,21 +56,6 @@ func (c SetReviews) apply(d *cluster.Draft) (Outcome, error) {
 	unitEvent(c.By, d, u, cluster.Event{Action: "reviews.on", Text: text})
 	destroyReviews(c.By, d, u, func(r *cluster.ProjectReview) bool { return revoked && r.Trusted })
 	return Outcome{}, nil
-}
-
-// needsName reports whether a variable is a generated secret or belongs to a link, so that no pattern selects it.
-func (c SetReviews) needsName(s *cluster.State, key string) bool {
-	if c.Project != "" {
-		p, _ := s.Project(c.Project)
-		_, generated := p.Secrets[key]
-		return generated
-	}
-	app := s.LookupApp(c.App)
-	if member := app.Project; member != nil && len(member.Generated)+len(member.Secrets) > 0 {
-		return true // a Compose file can put these secrets into any variable, and the store cannot read the values
-	}
-	return slices.Contains(s.GeneratedKeys(app), key) ||
-		slices.ContainsFunc(app.Links, func(l cluster.Link) bool { return slices.Contains(app.VariablesOf(l), key) })
 }
 
 func (c SetReviews) inheritsByPattern() bool {

@@ -31,8 +31,8 @@ func TestAnAppRemembersItsGeneratedVariables(t *testing.T) {
 	}
 }
 
-func TestAPatternInPlaceOfANameRevokesOnlyASecret(t *testing.T) {
-	for entry, want := range map[string]bool{"LOG_LEVEL": false, "LOG_*": false, "KEY": true} {
+func TestAPatternInPlaceOfANameIsARevocation(t *testing.T) {
+	for entry, want := range map[string]bool{"LOG_LEVEL": true, "LOG_*": false, "KEY": true} {
 		r := withReviewApp(t, true)
 		r.forceLevel(cluster.LevelInheritPatterns)
 		r.must(ChangeConfig{By: by(7), App: "blog", Set: set("LOG_LEVEL", "a")}, releaseWithSecret(8),
