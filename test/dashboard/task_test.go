@@ -36,8 +36,12 @@ func TestThePageOfATaskSurvivesAReloadAndHasCancel(t *testing.T) {
 		return nil
 	})
 	shows("<b>compiling</b>")
+	_ = s.Update(func(d *apitest.Data) error { d.Task.WaitsFor = "t0"; return nil })
+	shows("Waiting for an earlier task")
+	s.fits("a waiting task")
 	click("Cancel")
 	await.True(t, "the task is cancelled", func() bool { return slices.Contains(s.Calls(), "CancelTask t1") })
 	_ = s.Update(func(d *apitest.Data) error { d.Task.State = cluster.TaskCancelled; return nil })
 	shows("The task was cancelled")
+	s.fits("a cancelled task")
 }

@@ -91,8 +91,10 @@ func (s *Manager) cleanUpCreation(ctx context.Context, a *control.Attempt, _ err
 	if app := created(a); app != nil {
 		return s.undo(ctx, app.Name)
 	}
-	return s.removeVolumes(ctx, a.Results().Volumes, func(v *cluster.Volume) bool { return !v.Written })
+	return s.removeVolumes(ctx, a.Results().Volumes, neverWritten)
 }
+
+func neverWritten(v *cluster.Volume) bool { return !v.Written }
 
 // removeVolumes waits until a step's destroyed database is gone, and destroys the disposable volumes that it has left.
 func (s *Manager) removeVolumes(ctx context.Context, own []cluster.VolumeID, disposable func(*cluster.Volume) bool) error {

@@ -83,8 +83,8 @@ func (s *Manager) cleanUpUpgrade(ctx context.Context, a *control.Attempt, failur
 func (s *Manager) removeSuccessor(ctx context.Context, a *control.Attempt) error {
 	next, discarded := created(a), []cluster.VolumeID(nil)
 	if next == nil {
-		if !a.Load(&discarded) { // a user has destroyed it, which keeps its data
-			return nil
+		if !a.Load(&discarded) { // it did not start, or a user has destroyed it, which keeps its data
+			return s.removeVolumes(ctx, a.Results().Volumes, neverWritten)
 		}
 		return s.removeVolumes(ctx, discarded, anyVolume)
 	}
