@@ -131,6 +131,23 @@ type AdjustProcess struct {
 	CPUMilli    int64        `json:"cpu_milli,omitempty" minimum:"0" maximum:"1000000"`
 	Port        int          `json:"port,omitempty" minimum:"0" maximum:"65535"`
 	Check       *AdjustCheck `json:"check,omitempty"`
+
+	ReservedBytes int64 `json:"reserved_bytes,omitempty" minimum:"0" maximum:"4398046511104" doc:"Without it, memory_bytes is reserved"`
+	CPULimitMilli int64 `json:"cpu_limit_milli,omitempty" minimum:"-1" maximum:"1000000" doc:"-1 removes the limit"`
+	SwapBytes     int64 `json:"swap_bytes,omitempty" minimum:"-1" maximum:"4398046511104" doc:"-1 allows no swap"`
+	RestartBytes  int64 `json:"restart_bytes,omitempty" minimum:"-1" maximum:"4398046511104" doc:"Replace a replica above it; -1 means never"`
+}
+
+// Resize returns the change to the sizes of m.
+func Resize(m cluster.ManualSettings) AdjustProcess {
+	return AdjustProcess{MemoryBytes: m.MemoryBytes, ReservedBytes: m.ReservedBytes, CPUMilli: m.CPUMilli,
+		CPULimitMilli: m.CPULimitMilli, SwapBytes: m.SwapBytes, RestartBytes: m.RestartBytes}
+}
+
+// Settings returns the settings of a without its health check.
+func (a AdjustProcess) Settings() cluster.ManualSettings {
+	return cluster.ManualSettings{MemoryBytes: a.MemoryBytes, ReservedBytes: a.ReservedBytes, CPUMilli: a.CPUMilli,
+		CPULimitMilli: a.CPULimitMilli, SwapBytes: a.SwapBytes, RestartBytes: a.RestartBytes, Port: a.Port}
 }
 
 // AdjustCheck changes a health check. Zero fields keep their values; a Path implies an HTTP check.

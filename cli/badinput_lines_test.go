@@ -130,7 +130,8 @@ var goodLines = map[string][]string{
 	"templates add": {"acme", "none://git.example.com/a", "--username=ci"},
 	"registry":      {}, "registry list": {}, "registry login": {"registry.example.com", "--username=ci"},
 	"registry logout": {"registry.example.com"}, "ps resize": {"web", "--memory=1G"}, "ps check": {"web", "--path=/up"},
-	"drains": {}, "drains list": {}, "drains add": {"none://logs.example.com"}, "drains test": {"logs"},
+	"ps suggest": {},
+	"drains":     {}, "drains list": {}, "drains add": {"none://logs.example.com"}, "drains test": {"logs"},
 	"drains remove": {"logs"},
 	// The forge is invalid, too, so that no URL is ever fetched.
 	"source set": {"none://git.example.com/a", "--forge=other"},
@@ -192,7 +193,7 @@ func tamed(l *badLine) string {
 		return unless(cluster.BuildSettings{Dockerfile: v}.Validate() != nil, "files may be named so")
 	case slices.Contains([]string{"deploy --port", "ps check --port", "ps check --failures", "reviews on --max"}, key):
 		return unless(v != "0x10", "it is a number")
-	case key == "ps resize --cpu":
+	case key == "ps resize --cpu", key == "ps resize --cpu-limit":
 		return unless(v != "1.5", "it is a number of CPUs")
 	case key == "ps check --path":
 		return unless(v != "/etc/passwd/x", "it is the path of a URL")

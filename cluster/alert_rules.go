@@ -21,6 +21,9 @@ const (
 // alertConnections came with LevelRouting.
 const alertConnections AlertName = "router-connections"
 
+// alertMemoryHigh came with LevelSizes.
+const alertMemoryHigh AlertName = "memory-high"
+
 // alertImageOutdated came with levelUpdates.
 const alertImageOutdated AlertName = "image-outdated"
 
@@ -53,6 +56,9 @@ var defaultAlertRules = []AlertRule{
 		Query: `max by (app, process) (increase(paas_instance_oom_kills_total[10m])) > 0` +
 			` or max by (app, process) (increase(paas_instance_restarts_total[10m]) * paas_instance_out_of_memory) > 0`,
 		Summary: "{{app}}'s {{process}} ran out of memory"},
+	{Name: alertMemoryHigh, Severity: SeverityWarning, For: time.Minute,
+		Query:   `round(100 * max by (app, process) (paas_instance_memory_resident_bytes / paas_instance_memory_limit_bytes)) >= 90`,
+		Summary: "a replica of {{app}}'s {{process}} uses {{value}}% of its memory limit; see: paas ps suggest -a {{app}}"},
 	{Name: "release-crashed", Severity: SeverityWarning, Query: `time() - paas_app_relapse_timestamp_seconds < 3600`,
 		Summary: "the latest release of {{app}} crashed soon after it went live and was rolled back"},
 	{Name: "release-worse", Severity: SeverityWarning, Query: `time() - paas_app_canary_failure_timestamp_seconds < 3600`,
@@ -186,6 +192,9 @@ func (s *State) AlertRules() []AlertRule {
 	}
 	if s.Settings().FeatureLevel < LevelRouting {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertConnections })
+	}
+	if s.Settings().FeatureLevel < LevelSizes {
+		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertMemoryHigh })
 	}
 	if s.Settings().FeatureLevel < levelUpdates {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertImageOutdated })

@@ -23,6 +23,8 @@ type Allocation struct {
 	// Moves is the attempt of the same slot whose place this one takes, for the sake
 	// of the spread alone; "" for all others.
 	Moves AllocationID `json:"moves,omitempty"`
+	// ExpectedBytes stands in for Observed.UsedBytes until that is known.
+	ExpectedBytes int64 `json:"expected_bytes,omitempty"`
 	// Run is nil for a replica.
 	Run *Run `json:"run,omitempty"`
 
@@ -40,7 +42,7 @@ type Allocation struct {
 
 	// Observed is written by the allocation's agent only.
 	Observed Observation `json:"observed"`
-	// ObservedIndex is the Raft index at which Observed last changed.
+	// ObservedIndex is the Raft index at which Observed last changed, apart from its UsedBytes.
 	ObservedIndex uint64 `json:"observed_index"`
 	// HealthyAt is the proposer's time at which Observed became healthy; zero unless
 	// it is. Rollouts count from it: Observed.HealthySince is the clock of one host.
@@ -52,6 +54,10 @@ type Allocation struct {
 // its HealthyAt.
 func (a *Allocation) Observe(o Observation, index uint64, at time.Time) {
 	was := a.Observed
+	if was.UsedBytes = o.UsedBytes; was != a.Observed && was.Equal(o) { // routers need not confirm this
+		a.Observed = was
+		return
+	}
 	a.Observed, a.ObservedIndex = o, index
 	switch {
 	case o.State != AllocationHealthy:
@@ -101,7 +107,7 @@ type Observation struct {
 	Restarts     int             `json:"restarts,omitempty"`     // ends of its own since the platform last started it; each is counted when it happens
 	ExitCode     int             `json:"exit_code,omitempty"`    // of the last exit
 	OOM          bool            `json:"oom,omitempty"`          // the last exit was the kernel's doing
-	// Ailing says that it is unhealthy for so long that it should be replaced. It runs
+	// Ailing says that it should be replaced, because it stays unhealthy or is above Process.RestartBytes. It runs
 	// on meanwhile: who sees one replica only cannot know what else still serves.
 	Ailing bool `json:"ailing,omitempty"`
 	// Reason is one line for people about State: "exited with code 1 after 0.8s",
@@ -109,6 +115,9 @@ type Observation struct {
 	Reason string `json:"reason,omitempty"`
 	// Symptom has the facts of Reason that decisions depend on.
 	Symptom Symptom `json:"symptom,omitzero"`
+	// UsedBytes is its recent peak of memory without the page cache, or 0 if that is unknown. It changes rarely and in
+	// large steps, because it goes through Raft.
+	UsedBytes int64 `json:"used_bytes,omitempty"`
 	// Result and Duration are set for a run that has ended. A replica has a Result once it has finished.
 	Result   RunStatus     `json:"result,omitempty"`
 	Duration time.Duration `json:"duration_ns,omitempty"`
@@ -118,4 +127,12 @@ type Observation struct {
 // that fails, an exit.
 func (o *Observation) Bad() bool {
 	return o.Result != RunSucceeded && (o.State >= AllocationUnhealthy || o.Restarts > 0 && o.State != AllocationHealthy)
+}
+
+// Equal reports whether two observations are the same, in whatever zone their times are.
+func (o Observation) Equal(other Observation) bool {
+	if o.StartedAt.Equal(other.StartedAt) && o.HealthySince.Equal(other.HealthySince) {
+		o.StartedAt, o.HealthySince = other.StartedAt, other.HealthySince
+	}
+	return o == other
 }

@@ -82,6 +82,8 @@ type App struct {
 	SharedRelease  ReleaseVersion `json:"-" cbor:"shared_release,omitempty"`
 	// Updates is nil unless the app has had an update policy, or its image was checked.
 	Updates *ImageUpdates `json:"-" cbor:"updates,omitempty"`
+	// Elastic is set if its first release was made at LevelSizes. Its processes reserve little unless they state a size.
+	Elastic bool `json:"-" cbor:"elastic,omitempty"`
 	// Generated names the variables that have had a random default in any release, from LevelInheritPatterns on.
 	Generated []string `json:"-" cbor:"generated,omitempty"`
 	// Rejections identify the code that was rolled back and has not served since, from LevelOrigins on.

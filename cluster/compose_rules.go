@@ -23,6 +23,7 @@ const (
 	ComposeAwareClients     ComposeRule = 1 // a client that knows no revisions is refused
 	ComposeKnownImages      ComposeRule = 2 // known images get the settings that they need
 	ComposeTemplateURLs     ComposeRule = 2 // the URLs of Dokploy templates name the addresses that the router serves
+	ComposeCPUAndSwap       ComposeRule = 2 // cpus and memswap_limit apply
 	ComposeOwnPort          ComposeRule = 2 // PORT is as the file has it; see Declaration.OmitPort
 
 	ComposeBuildAddresses ComposeFeature = LevelProjectRevisions // addresses of services in build arguments

@@ -187,6 +187,9 @@ func ValidateExtraHost(entry string) error {
 
 // NodeLevel returns the lowest feature level of a node that can run p.
 func (p Process) NodeLevel() int {
+	if p.CPULimitMilli != 0 || p.SwapBytes != 0 || p.RestartBytes != 0 {
+		return LevelSizes
+	}
 	if p.Check.Kind == CheckUDP {
 		return LevelRouting
 	}

@@ -82,7 +82,8 @@ func (d *Declaration) Resolve(base Process, memoryBytes int64) (map[ProcessType]
 func (d *Declaration) Stated() map[ProcessType]ManualSettings {
 	all := map[ProcessType]ManualSettings{}
 	for t, p := range d.Processes { // each type once: order does not matter
-		m := ManualSettings{MemoryBytes: p.MemoryBytes, CPUMilli: p.CPUMilli, Port: p.Port}
+		m := p.Size()
+		m.CPUMilli, m.Port = p.CPUMilli, p.Port
 		if p.Check.Kind != CheckImage {
 			m.Check = &p.Check
 		}

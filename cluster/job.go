@@ -73,6 +73,7 @@ func (p Process) ManualJob() *ManualJob {
 func (r *Release) JobProcess() Process {
 	main := r.OneOffProcess()
 	return Process{MemoryBytes: main.MemoryBytes, ReservedBytes: main.ReservedBytes, CPUMilli: main.CPUMilli,
+		CPULimitMilli: main.CPULimitMilli, SwapBytes: main.SwapBytes,
 		StopGrace: main.StopGrace, Constraints: main.Constraints, Container: main.Container}
 }
 

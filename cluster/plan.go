@@ -16,6 +16,10 @@ type Placement struct {
 	// Moves is the allocation that the new one is to take the place of, for the sake of
 	// the spread: it is dropped if that one does not run any more.
 	Moves AllocationID `json:"moves,omitempty"`
+	// ExpectedBytes is that of the Allocation.
+	ExpectedBytes int64 `json:"expected_bytes,omitempty"`
+	// Overbooks lets the allocation have the place of its predecessor, although the node lacks the capacity.
+	Overbooks bool `json:"overbooks,omitempty"`
 }
 
 // DeploymentUpdate moves a deployment forward. A zero State records progress only.

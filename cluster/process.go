@@ -18,8 +18,8 @@ type Process struct {
 	KeepEntrypoint bool          `json:"keep_entrypoint,omitempty"`
 	Port           int           `json:"port,omitempty"` // $PORT; 0 for types that listen on nothing
 	Check          Check         `json:"check"`
-	MemoryBytes    int64         `json:"memory_bytes"`  // reserved, and the limit
-	CPUMilli       int64         `json:"cpu_milli"`     // weight under CPU contention; the cap depends on the node, and is the same for all
+	MemoryBytes    int64         `json:"memory_bytes"`  // the limit
+	CPUMilli       int64         `json:"cpu_milli"`     // weight under CPU contention
 	StopGrace      time.Duration `json:"stop_grace_ns"` // SIGTERM to SIGKILL; 0 means DefaultStopGrace
 	// CPUReserved is set if a node reserves CPUMilli for each replica: the app asked
 	// for it. See Settings.Reserves for releases without it.
@@ -27,6 +27,14 @@ type Process struct {
 	// ReservedBytes is the part of MemoryBytes that a node reserves for each replica; 0 means all. The rest is for
 	// bursts and the page cache.
 	ReservedBytes int64 `json:"reserved_bytes,omitempty"`
+	// Dynamic is set if the process has ReservedBytes although it is not a static site; see Release.Static.
+	Dynamic bool `json:"dynamic,omitempty"`
+	// CPULimitMilli is 0 for no limit.
+	CPULimitMilli int64 `json:"cpu_limit_milli,omitempty"`
+	// SwapBytes is the swap that a replica may use in addition to MemoryBytes, if its node has any.
+	SwapBytes int64 `json:"swap_bytes,omitempty"`
+	// RestartBytes is the memory use above which a replica is replaced gracefully; 0 means never.
+	RestartBytes int64 `json:"restart_bytes,omitempty"`
 	// Protocol is used by routers and health checks to connect to Port.
 	Protocol Protocol `json:"protocol,omitempty"`
 	// Metrics is where each replica offers metrics of its own, in Prometheus' text format:
@@ -57,16 +65,13 @@ func (p Process) validate(t ProcessType) error {
 	switch {
 	case p.Port < 0 || p.Port > 65535:
 		return bad("port %d is not between 0 and 65535", p.Port)
-	case p.MemoryBytes < MinMemoryBytes || p.MemoryBytes > maxMemoryBytes:
-		return bad("memory of %d bytes is not between 6 MiB and 64 TiB", p.MemoryBytes)
-	case p.ReservedBytes < 0 || p.ReservedBytes > p.MemoryBytes:
-		return bad("reserved memory of %d bytes is not between 0 and the memory limit, %d", p.ReservedBytes, p.MemoryBytes)
-	case p.CPUMilli < 0 || p.CPUMilli > maxCPUMilli:
-		return bad("CPU reservation %dm is not between 0 and %dm", p.CPUMilli, maxCPUMilli)
 	case int(p.Protocol) >= len(protocolNames):
 		return bad("its protocol is unknown")
 	case p.StopGrace < 0 || p.StopGrace > maxWait:
 		return bad("stop grace period %s is not between 0 and %s", p.StopGrace, maxWait)
+	}
+	if err := p.validateSize(bad); err != nil {
+		return err
 	}
 	if p.Metrics != "" {
 		if err := ValidateMetrics(p.Metrics); err != nil {
@@ -160,6 +165,11 @@ type ManualSettings struct {
 	CPUMilli    int64  `json:"cpu_milli,omitempty"`
 	Check       *Check `json:"check,omitempty"`
 	Port        int    `json:"port,omitempty"`
+	// ReservedBytes is cleared by a later MemoryBytes. The three after it can be Off.
+	ReservedBytes int64 `json:"reserved_bytes,omitempty"`
+	CPULimitMilli int64 `json:"cpu_limit_milli,omitempty"`
+	SwapBytes     int64 `json:"swap_bytes,omitempty"`
+	RestartBytes  int64 `json:"restart_bytes,omitempty"`
 	// Job is set if the process type is a job that was added by command.
 	Job *ManualJob `json:"job,omitempty"`
 }
@@ -169,17 +179,23 @@ func (m *ManualSettings) Merge(newer ManualSettings) ManualSettings {
 	if m == nil {
 		return newer
 	}
-	return ManualSettings{MemoryBytes: cmp.Or(newer.MemoryBytes, m.MemoryBytes), CPUMilli: cmp.Or(newer.CPUMilli, m.CPUMilli),
-		Check: cmp.Or(newer.Check, m.Check), Port: cmp.Or(newer.Port, m.Port), Job: cmp.Or(newer.Job, m.Job)}
+	all := *m
+	if newer.MemoryBytes != 0 {
+		all.ReservedBytes = 0
+	}
+	for i, size := range all.Sizes() {
+		*size.Value = cmp.Or(*newer.Sizes()[i].Value, *size.Value)
+	}
+	all.Check, all.Port, all.Job = cmp.Or(newer.Check, m.Check), cmp.Or(newer.Port, m.Port), cmp.Or(newer.Job, m.Job)
+	return all
 }
 
 // Except returns m without the settings that declared has.
 func (m ManualSettings) Except(declared ManualSettings) ManualSettings {
-	if declared.MemoryBytes != 0 {
-		m.MemoryBytes = 0
-	}
-	if declared.CPUMilli != 0 {
-		m.CPUMilli = 0
+	for i, size := range declared.Sizes() {
+		if *size.Value != 0 {
+			*m.Sizes()[i].Value = 0
+		}
 	}
 	if declared.Port != 0 {
 		m.Port = 0
@@ -196,14 +212,7 @@ func (p Process) With(m ManualSettings) Process {
 		return p
 	}
 	p.Manual = new(p.Manual.Merge(m))
-	if m.MemoryBytes != 0 {
-		if p.MemoryBytes = m.MemoryBytes; p.ReservedBytes > 0 { // Release.Static relies on it
-			p.ReservedBytes = m.MemoryBytes
-		}
-	}
-	if m.CPUMilli != 0 {
-		p.CPUMilli, p.CPUReserved = m.CPUMilli, true
-	}
+	p.resize(m)
 	if p.Port = cmp.Or(m.Port, p.Port); m.Check != nil {
 		p.Check = *m.Check
 	}
@@ -248,8 +257,12 @@ func (c Check) String() string {
 // Summary describes the settings of p that can be changed by command: "512 MiB, cpu 0.5, check tcp".
 func (p Process) Summary() string {
 	text := fmt.Sprintf("%d MiB", p.MemoryBytes>>20)
-	if p.CPUReserved {
-		text += fmt.Sprintf(", cpu %g", float64(p.CPUMilli)/1000)
+	others := p.Size()
+	if others.MemoryBytes = 0; p.ReservedBytes == p.MemoryBytes {
+		others.ReservedBytes = 0
+	}
+	for _, part := range others.DescribeSizes() {
+		text += ", " + part
 	}
 	if p.Job != nil {
 		return text + ", schedule " + p.Job.Cron

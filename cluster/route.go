@@ -57,11 +57,11 @@ func (s *State) edition(a *App) int64 {
 	return 0
 }
 
-// Static reports whether the web process is the file server for static sites. The builder sets ReservedBytes only for
-// static sites, so this also works for releases that earlier versions stored.
+// Static reports whether the web process is the file server for static sites. Earlier versions set ReservedBytes only for
+// static sites, and their releases have no other sign of one.
 func (r *Release) Static() bool {
 	web := r.Processes[ProcessWeb]
-	return web.ReservedBytes > 0 && len(web.Command) == 0
+	return web.ReservedBytes > 0 && !web.Dynamic && len(web.Command) == 0
 }
 
 // static reports whether a's current release and the releases of all its upstreams are static sites.

@@ -13,6 +13,8 @@ import (
 type Symptom struct {
 	LacksCheckProgram bool   `json:"lacks_check_program,omitempty" doc:"The image lacks the program of its health check"`
 	OutOfMemory       bool   `json:"out_of_memory,omitempty" doc:"One of its processes ran out of memory before it exited"`
+	Evicted           bool   `json:"evicted,omitempty" doc:"It was killed because its node ran out of memory"`
+	AboveRestart      bool   `json:"above_restart,omitempty" doc:"It uses more memory than its restart threshold"`
 	ClosedPort        int    `json:"closed_port,omitempty" doc:"The port on which it should listen, and does not"`
 	Listening         string `json:"listening,omitempty" doc:"The ports that it has opened instead, separated by spaces"`
 }

@@ -121,9 +121,8 @@ func newAdmission(s *cluster.State, spaces Spaces, needs []Need) *admission {
 
 func (w *world) releaseApp(app cluster.AppName) {
 	for a := range w.state.AllocationsOf(app) {
-		release, err := w.state.Release(app, a.Release)
-		if i, known := w.byID[a.Node]; known && err == nil && a.Live() {
-			w.release(i, w.demandOf(release, a.Type))
+		if i, known := w.byID[a.Node]; known && a.Live() {
+			w.release(i, demand{Reservation: w.state.ClaimOf(a)})
 		}
 	}
 }

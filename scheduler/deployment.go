@@ -50,11 +50,12 @@ func (p *pass) convict(v *appView) bool {
 		}
 	}
 	for _, g := range v.groups {
-		if g.wanted > 0 && p.world.neverFits(g.demand) {
+		replaces := func(r *replica) bool { return p.world.mayReplace(g, r) }
+		if g.wanted > 0 && p.world.neverFits(g.demand.stated()) && !slices.ContainsFunc(g.replicas, replaces) {
 			p.fail(v, &cluster.Failure{
 				Code: codeUnplaceable, Instance: string(g.typ) + ".1",
 				Message: "no node could run " + string(g.typ) + " even if it were empty: " +
-					strings.Join(p.world.explainEmpty(g.demand), "; "),
+					strings.Join(p.world.explainEmpty(g.demand.stated()), "; "),
 			})
 			return true
 		}

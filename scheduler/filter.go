@@ -33,7 +33,7 @@ var filters = []filter{
 		return d.refusing(h).Explain(h.node)
 	}},
 	{"short of memory", func(h *host, d demand) bool { return d.MemoryBytes <= h.freeMemory() }, func(h *host, d demand) string {
-		return fmt.Sprintf("%s free, needs %s", format.Memory(h.freeMemory()), format.Memory(d.MemoryBytes))
+		return fmt.Sprintf("%s free, needs %s", format.Memory(max(0, h.freeMemory())), format.Memory(d.MemoryBytes))
 	}},
 	{"short of CPU", func(h *host, d demand) bool { return d.CPUMilli == 0 || d.CPUMilli <= h.freeCPU() }, func(h *host, d demand) string {
 		return fmt.Sprintf("%dm CPU free, needs %dm", max(0, h.freeCPU()), d.CPUMilli)

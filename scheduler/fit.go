@@ -53,7 +53,7 @@ func (p *pass) freeExcess(v *appView) {
 		for _, r := range g.replicas {
 			i, known := p.world.byID[r.a.Node]
 			if g.slot(r) == nil && known && r.a.Live() {
-				p.world.release(i, p.world.demandOf(v.releases[r.a.Release], g.typ))
+				p.world.release(i, demand{Reservation: p.state.ClaimOf(r.a)})
 			}
 		}
 	}

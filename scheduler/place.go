@@ -44,7 +44,7 @@ func (p *pass) placeNeeds() {
 			p.place(n, host)
 			continue
 		}
-		if p.awaitsPlace(n) || p.makeRoom(n) {
+		if p.overbook(n) || p.awaitsPlace(n) || p.makeRoom(n) {
 			continue
 		}
 		if n.cover == nil && !full {
@@ -63,7 +63,7 @@ func (p *pass) place(n *need, host int) {
 	p.pinVolumes(n.group, p.world.hosts[host].node.ID)
 	p.plan.Place = append(p.plan.Place, cluster.Placement{
 		App: n.app, Type: n.group.typ, Slot: n.slot, Attempt: n.attempt, Release: n.release,
-		Generation: n.group.generation, Node: p.world.hosts[host].node.ID,
+		Generation: n.group.generation, Node: p.world.hosts[host].node.ID, ExpectedBytes: n.group.demand.expectedBytes(),
 	})
 }
 

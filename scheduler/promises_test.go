@@ -52,6 +52,9 @@ func (s *sim) checkCapacity(p *cluster.Plan) {
 		used[x.Node] += s.needs(x.App, x.Release, x.Type)
 		cpu := s.asksFor(x.App, x.Release, x.Type)
 		asked[x.Node] += cpu
+		if x.Overbooks && s.shrunk {
+			continue
+		}
 		if n, err := s.state.Node(x.Node); err != nil || used[x.Node] > n.MemoryBytes || cpu > 0 && asked[x.Node] > n.CPUMilli {
 			s.t.Fatalf("%s.%d does not fit on %s: %d MiB, %dm CPU\n%s", x.Type, x.Slot, x.Node, used[x.Node]/mib, asked[x.Node], s.dump())
 		}
@@ -204,6 +207,9 @@ func (s *sim) makesRoom(app *cluster.App, t cluster.ProcessType, p *cluster.Plan
 			if o.Node == a.Node && o.Live() {
 				free -= s.needs(o.App, o.Release, o.Type)
 			}
+		}
+		if s.shrunk { // the successor gets at least its place
+			free = max(free, s.needs(a.App, a.Release, t))
 		}
 		old := a.Release != target.Version || a.Generation < app.Generation[t] || a.Observed.Ailing
 		if !old || !n.Schedulable() || free < target.Processes[t].MemoryBytes {

@@ -135,7 +135,7 @@ func (p *pass) rebalance(x restless) {
 	p.startMove(g, to)
 	p.plan.Place = append(p.plan.Place, cluster.Placement{
 		App: x.app.app.Name, Type: g.typ, Slot: from.a.Slot, Attempt: from.a.Attempt + 1, Release: x.app.target.Version,
-		Generation: g.generation, Node: p.world.hosts[to].node.ID, Moves: from.a.ID,
+		Generation: g.generation, Node: p.world.hosts[to].node.ID, Moves: from.a.ID, ExpectedBytes: g.demand.expectedBytes(),
 	})
 }
 

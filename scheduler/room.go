@@ -3,6 +3,8 @@ package scheduler
 import (
 	"cmp"
 	"slices"
+
+	"paas/cluster"
 )
 
 // Updates also work in a full cluster. If no node has room for a new replica in addition to the old ones, an old
@@ -26,6 +28,34 @@ func (w *world) inPlace(n *need) int {
 	return -1
 }
 
+// mayReplace reports whether a replica of g can have the place of r, however full its host is. A host is overbooked if it
+// has shrunk, or if its replicas use more than they reserve. That must not prevent an update that needs no more room,
+// or the return from one that has failed.
+func (w *world) mayReplace(g *group, r *replica) bool {
+	if r.lost() || w.state.Settings().FeatureLevel < cluster.LevelSizes {
+		return false
+	}
+	spare, others := w.state.ClaimOf(r.a).Sub(g.demand.stated().Reservation), g.demand
+	others.Reservation = cluster.Reservation{}
+	returns := r.failed && w.state.ActiveDeployment(r.a.App) == nil
+	return (spare.MemoryBytes >= 0 && spare.CPUMilli >= 0 || returns) && refused(&host{node: r.node}, others) == nil
+}
+
+// overbook places n on the host of its ended predecessor, if mayReplace allows that, and reports whether it did.
+func (p *pass) overbook(n *need) bool {
+	if n.cover != nil || n.last == nil || n.last.a.Live() || !p.world.mayReplace(n.group, n.last) {
+		return false
+	}
+	stated := host{node: n.last.node, reserved: p.state.ReservedOn(n.last.a.Node)}
+	exceeds := refused(&stated, n.group.demand.stated()) != nil || p.world.planned[n.last.a.Node]
+	if exceeds && !n.ceded() { // it has ended by itself, so its room may have been given away
+		return false
+	}
+	p.place(n, n.last.host)
+	p.plan.Place[len(p.plan.Place)-1].Overbooks = exceeds
+	return true
+}
+
 // awaitsPlace reports whether n will fit when its predecessor has ended.
 func (p *pass) awaitsPlace(n *need) bool {
 	return n.ceded() && n.last.a.Live() && p.fitsAfter(n.group, n.last)
@@ -35,13 +65,13 @@ func (p *pass) awaitsPlace(n *need) bool {
 func (p *pass) fitsAfter(g *group, r *replica) bool {
 	p.markVolatile()
 	i, known := p.world.byID[r.a.Node]
-	rel, err := p.state.Release(r.a.App, r.a.Release)
+	_, err := p.state.Release(r.a.App, r.a.Release)
 	if !known || err != nil {
 		return false
 	}
 	after := p.world.hosts[i]
-	after.reserved = after.reserved.Sub(p.world.demandOf(rel, g.typ).Reservation)
-	return refused(&after, g.demand) == nil
+	after.reserved = after.reserved.Sub(p.state.ClaimOf(r.a))
+	return refused(&after, g.demand) == nil || p.world.mayReplace(g, r)
 }
 
 // makeRoom stops a replica whose place n, or another replica of its type, can take. It reports whether it did so, or

@@ -13,6 +13,7 @@ import (
 // can, agents that start and stop replicas, routers that acknowledge tables. It
 // has its own clock and fails the test as soon as a plan breaks a promise.
 type sim struct {
+	shrunk  bool // a node has become smaller than its reservations
 	busy    map[cluster.NodeID]bool
 	t       tester
 	state   *cluster.State
@@ -281,6 +282,7 @@ func (s *sim) commitPlacement(d *cluster.Draft, x cluster.Placement) {
 		ID:  cluster.AllocationID(fmt.Sprintf("a-%d", d.NextSequence())),
 		App: x.App, Type: x.Type, Slot: x.Slot, Attempt: x.Attempt, Release: x.Release, Generation: x.Generation,
 		Node: x.Node, CreatedAt: s.now, Mounts: mounts, Moves: x.Moves, Desired: cluster.DesiredRun, DesiredIndex: st.Index(), DesiredAt: s.now,
+		ExpectedBytes: x.ExpectedBytes,
 	})
 }
 

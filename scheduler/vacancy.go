@@ -78,9 +78,8 @@ func (p *pass) findVacancies() []vacancy {
 		if !until.After(p.now) || a.DesiredAt.After(p.now.Add(time.Second)) { // it is overdue, or the clock was set back
 			continue
 		}
-		i, known := p.world.byID[a.Node]
-		if r, err := p.state.Release(a.App, a.Release); known && err == nil && !p.world.hasHeir(a) {
-			all[i] = vacancy{all[i].freed.Add(p.world.demandOf(r, a.Type).Reservation), firstDeadline(all[i].until, until)}
+		if i, known := p.world.byID[a.Node]; known && !p.world.hasHeir(a) {
+			all[i] = vacancy{all[i].freed.Add(p.state.ClaimOf(a)), firstDeadline(all[i].until, until)}
 		}
 	}
 	return all

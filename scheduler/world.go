@@ -25,7 +25,7 @@ type world struct {
 	explained map[explainKey][]string
 }
 
-// host is a node with its reservations, including this pass's placements.
+// host is a node with the claims of its replicas, including this pass's placements.
 type host struct {
 	node     *cluster.Node
 	zone     *zone // nil if the node is not schedulable
@@ -39,14 +39,15 @@ type host struct {
 // demand has the requirements of one replica.
 type demand struct {
 	cluster.Reservation
-	arch      string
-	variants  []cluster.Image // the image for further architectures
-	pin       cluster.NodeID  // where the data of its volumes is; "" is anywhere
-	pinned    string          // describes pin for users
-	where     []cluster.Constraint
-	level     int   // the lowest feature level of a node, for runs
-	options   int   // likewise, for container options and files
-	diskBytes int64 // for new data; only Admit sets it
+	unreserved int64 // the part of MemoryBytes that it is expected to use above its reservation
+	arch       string
+	variants   []cluster.Image // the image for further architectures
+	pin        cluster.NodeID  // where the data of its volumes is; "" is anywhere
+	pinned     string          // describes pin for users
+	where      []cluster.Constraint
+	level      int   // the lowest feature level of a node, for runs
+	options    int   // likewise, for container options and files
+	diskBytes  int64 // for new data; only Admit sets it
 	// compressible lets diskBytes exceed the free space of a host that compresses.
 	compressible bool
 }
@@ -107,7 +108,7 @@ func (w *world) loadNodes() {
 
 // readHost returns the host of a node according to the state, without its zone.
 func (w *world) readHost(n *cluster.Node) host {
-	h := host{node: n, reserved: w.state.ReservedOn(n.ID)}
+	h := host{node: n, reserved: w.state.ClaimedOn(n.ID)}
 	for _, a := range w.state.AllocationsOn(n.ID) {
 		if a.Live() {
 			h.worked = cluster.Later(h.worked, a.HealthyAt)
@@ -153,7 +154,23 @@ func (w *world) demandOf(r *cluster.Release, t cluster.ProcessType) demand {
 	}
 	d := w.demandOfProcess(r.Processes[t], r.Image.Arch)
 	d.variants, d.options = r.Variants, r.NodeLevel(t)
+	expected := w.state.ExpectedClaim(r, t)
+	d.Reservation, d.unreserved = expected, expected.MemoryBytes-d.MemoryBytes
 	return d
+}
+
+// stated returns d with only its reservation.
+func (d demand) stated() demand {
+	d.MemoryBytes, d.unreserved = d.MemoryBytes-d.unreserved, 0
+	return d
+}
+
+// expectedBytes returns the value for Placement.ExpectedBytes.
+func (d demand) expectedBytes() int64 {
+	if d.unreserved == 0 {
+		return 0
+	}
+	return d.MemoryBytes
 }
 
 // demandOfProcess returns the requirements of one replica of proc, with an image for arch.

@@ -162,6 +162,8 @@ type Assignment struct {
 	// AppID and CallerIDs identify App and the apps among Callers. They are empty if an older server sent the assignment.
 	AppID     cluster.AppID   `cbor:",omitempty"`
 	CallerIDs []cluster.AppID `cbor:",omitempty"`
+	// Database marks the containers of a managed database, which get more CPU and are the last to lose memory.
+	Database bool `cbor:",omitempty"`
 	// Fenced marks a primary database that has callers and a standby. It changes while the container runs.
 	Fenced bool `cbor:",omitempty"`
 	// Hosts are the app's host names, for an HTTP health check. They change while the container runs.

@@ -35,7 +35,7 @@ type column struct {
 }
 
 // derivedFields are the fields of cluster.Process that no key sets.
-var derivedFields = []string{"KeepEntrypoint", "CPUReserved", "ReservedBytes", "Manual", "Container"}
+var derivedFields = []string{"KeepEntrypoint", "CPUReserved", "Dynamic", "Manual", "Container"}
 
 // fieldsOf lists what a type holds by path. The keys of a map are a field of their own.
 func fieldsOf(t reflect.Type, path string) []string {

@@ -88,10 +88,15 @@ func (s Settings) process(t cluster.ProcessType, method Method, img ImageFacts) 
 	set := s.Manifest.Processes[t]
 	p := set.Process
 	p.StopFirst = t != cluster.ProcessRelease && p.Job == nil && (set.StopFirst || s.Manifest.StopFirst)
-	if method == MethodStatic && p.MemoryBytes == 0 {
-		p.MemoryBytes, p.ReservedBytes = staticMemoryBytes, staticReservedBytes
+	if p.MemoryBytes != 0 && p.ReservedBytes > p.MemoryBytes {
+		return p, FailedAt(ManifestFile, set.line, "the reservation of process %q is above its memory limit", string(t)).
+			WithHint("raise memory, or lower reservation")
 	}
-	p.MemoryBytes = cmp.Or(p.MemoryBytes, cluster.DefaultMemoryBytes)
+	if method == MethodStatic && p.MemoryBytes == 0 {
+		p.MemoryBytes, p.ReservedBytes = max(staticMemoryBytes, p.ReservedBytes), cmp.Or(p.ReservedBytes, staticReservedBytes)
+	}
+	p.MemoryBytes = cmp.Or(p.MemoryBytes, max(cluster.DefaultMemoryBytes, p.ReservedBytes))
+	p.Dynamic = method != MethodStatic && p.ReservedBytes > 0
 	p.CPUMilli, p.CPUReserved = cmp.Or(p.CPUMilli, cluster.DefaultCPUMilli), p.CPUMilli > 0
 	p.StopGrace = cmp.Or(p.StopGrace, cluster.DefaultStopGrace)
 	if set.NoInit || set.User != "" {
@@ -243,8 +248,9 @@ func (s Settings) Declared() map[cluster.ProcessType]cluster.ManualSettings {
 		}
 	}
 	for t, p := range s.Manifest.Processes {
-		all[t] = cluster.ManualSettings{MemoryBytes: p.MemoryBytes, CPUMilli: p.CPUMilli, Port: p.Port,
-			Check: cmp.Or(p.Check, all[t].Check)}
+		m := p.Size()
+		m.CPUMilli, m.Port, m.Check = p.CPUMilli, p.Port, cmp.Or(p.Check, all[t].Check)
+		all[t] = m
 	}
 	return all
 }

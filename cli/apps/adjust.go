@@ -2,8 +2,6 @@ package apps
 
 import (
 	"context"
-	"math"
-	"strconv"
 	"strings"
 	"time"
 
@@ -22,15 +20,6 @@ const adjustAbout = "The change is a new release, without a build. Later deploym
 	"same setting. Before the first release, it is saved for that release.\n" +
 	"To see the current settings, run: paas ps"
 
-func resizeVerb() *command.Verb {
-	return &command.Verb{Name: "resize", Summary: "change the memory or CPU of a process type", Args: "TYPE",
-		Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: resize, About: adjustAbout,
-		Flags: command.WaitFlags(
-			command.MemoryFlag(),
-			&cli.StringFlag{Name: "cpu", Usage: "`CORES`: CPU reservation of a replica, such as 0.5 or 500m; not a limit"}),
-		Examples: []string{"paas ps resize web --memory 1G --cpu 1"}}
-}
-
 func checkVerb() *command.Verb {
 	return &command.Verb{Name: "check", Summary: "change the health check or the port of a process type", Args: "TYPE",
 		Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: adjustCheck, About: adjustAbout,
@@ -43,36 +32,6 @@ func checkVerb() *command.Verb {
 			&cli.DurationFlag{Name: "check-timeout", Usage: "`DURATION`: time limit of one check, such as 3s", DefaultText: "unchanged"},
 			&cli.IntFlag{Name: "failures", Usage: "`N`: consecutive failures that make a replica unhealthy", DefaultText: "unchanged"}),
 		Examples: []string{"paas ps check web --path /healthz --boot 3m", "paas ps check web --kind tcp"}}
-}
-
-func resize(ctx context.Context, in *command.Invocation) error {
-	memory, err := in.Memory()
-	if err != nil {
-		return err
-	}
-	change := api.AdjustProcess{MemoryBytes: memory}
-	var ok bool
-	if change.CPUMilli, ok = parseCores(in.String("cpu")); in.IsSet("cpu") && !ok {
-		return cluster.Invalid("process", "--cpu %s is not a number of cores", plain.Quote(in.String("cpu"))).
-			WithHint("write it like 2, 0.5 or 500m")
-	}
-	if change == (api.AdjustProcess{}) {
-		return cluster.Invalid("process", "no size was given").WithHint("for example: paas ps resize web --memory 1G")
-	}
-	return adjust(ctx, in, change)
-}
-
-// parseCores converts "0.5" or "500m" to milli-CPU.
-func parseCores(text string) (milli int64, ok bool) {
-	number, inMilli := strings.CutSuffix(text, "m")
-	n, err := strconv.ParseFloat(number, 64)
-	if !inMilli {
-		n *= 1000
-	}
-	if err != nil || !(n >= 1 && n <= schema.MaxCPUMilli) {
-		return 0, false
-	}
-	return int64(math.Round(n)), true
 }
 
 func adjustCheck(ctx context.Context, in *command.Invocation) error {

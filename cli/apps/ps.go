@@ -34,7 +34,7 @@ func PsVerb() *command.Verb {
 				Needs:   command.NeedsApp,
 				Changes: true, Flags: command.WaitFlags(), Run: startProcesses,
 				Examples: []string{"paas ps start", "paas ps start worker -a blog"}},
-			resizeVerb(), checkVerb(),
+			resizeVerb(), suggestVerb(), checkVerb(),
 		}}
 }
 

@@ -17,6 +17,7 @@ import (
 	"paas/cli/reach"
 	"paas/cli/service"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/cluster/hostnet"
 	"paas/cluster/setting"
 )
@@ -42,13 +43,23 @@ func checkNodes(ctx context.Context, c *api.Client, s *api.ClusterStatus) (out [
 	for i, n := range nodes {
 		if n.State == cluster.NodeUp { // the others have a finding already
 			g.Go(func() error {
-				found[i] = append(checkNode(ctx, c, &n.Node), checkRouter(ctx, site, &n.Node)...)
+				found[i] = slices.Concat(checkNode(ctx, c, &n.Node), checkRouter(ctx, site, &n.Node), checkCapacity(&n))
 				return nil
 			})
 		}
 	}
 	_ = g.Wait() // the errors are findings
 	return append(out, slices.Concat(found...)...)
+}
+
+// checkCapacity warns of a node that has shrunk, or whose replicas have grown.
+func checkCapacity(n *api.NodeInfo) []display.Finding {
+	if n.ReservedBytes <= n.MemoryBytes {
+		return nil
+	}
+	return []display.Finding{display.Warning("memory", "add memory, or find the apps that reserve more than they use: paas top",
+		"node %s has %s for apps, but its replicas reserve or use %s; no new replica fits, and each deployment has downtime",
+		n.Name, format.Bytes(n.MemoryBytes), format.Bytes(n.ReservedBytes))}
 }
 
 // dashboardSite returns the site with the name of the setting public-url, if routers serve that.

@@ -27,6 +27,7 @@ const (
 	InstanceCPU             = "paas_instance_cpu_seconds_total"
 	InstanceThrottled       = "paas_instance_cpu_throttled_seconds_total"
 	InstanceMemory          = "paas_instance_memory_bytes"
+	InstanceMemoryResident  = "paas_instance_memory_resident_bytes"
 	InstanceMemoryLimit     = "paas_instance_memory_limit_bytes"
 	InstanceOOMKills        = "paas_instance_oom_kills_total"
 	InstanceRestarts        = "paas_instance_restarts_total"
@@ -129,6 +130,7 @@ var metrics = []Metric{
 	{InstanceCPU, "counter", "CPU time used by a replica, in seconds"},
 	{InstanceThrottled, "counter", "Time that a replica was throttled by its CPU limit, in seconds"},
 	{InstanceMemory, "gauge", "Memory used by a replica, excluding reclaimable page cache, in bytes"},
+	{InstanceMemoryResident, "gauge", "Memory of a replica without the page cache, in bytes"},
 	{InstanceMemoryLimit, "gauge", "Memory limit of a replica, in bytes"},
 	{InstanceOOMKills, "counter", "Processes of a replica killed for running out of memory"},
 	{InstanceRestarts, "counter", "Restarts of a replica after it exited"},

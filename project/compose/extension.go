@@ -53,7 +53,7 @@ const extensionKeys = "app archive code public domains tcp udp links managed set
 // Some process keys of paas.toml have a counterpart in Compose, which an export uses. x-paas refuses composeOnlyKeys.
 const (
 	composeOnlyKeys = "command entrypoint init user"
-	composeKeys     = composeOnlyKeys + " port memory cpu stop_grace"
+	composeKeys     = composeOnlyKeys + " port memory reservation cpu stop_grace"
 )
 
 type domain struct {

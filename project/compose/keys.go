@@ -20,6 +20,8 @@ const (
 		deploy.resources.limits.pids deploy.resources.reservations.memory deploy.resources.reservations.cpus deploy.mode
 		deploy.update_config deploy.update_config.order restart deploy.restart_policy
 		build.context build.dockerfile build.dockerfile_inline build.target build.secrets pull_policy`
+	// limitKeys are translated under cluster.ComposeCPUAndSwap.
+	limitKeys = "cpus deploy.resources.limits.cpus memswap_limit"
 	// nestedKeys have keys that are reviewed one by one.
 	nestedKeys = "build deploy deploy.resources deploy.resources.limits deploy.resources.reservations deploy.update_config"
 	// hostKeys give a container access to the host.
@@ -54,8 +56,9 @@ var unsupportedKeys = map[string]string{
 var ignoredKeys = map[string]string{
 	"logging":                      "paas collects the logs",
 	"platform":                     "each node runs the image for its own architecture",
-	"cpus":                         "paas has no CPU limits; x-paas.cpu reserves CPU",
-	"deploy.resources.limits.cpus": "paas has no CPU limits; x-paas.cpu reserves CPU",
+	"cpus":                         "in this project, use x-paas.cpu_limit",
+	"deploy.resources.limits.cpus": "in this project, use x-paas.cpu_limit",
+	"memswap_limit":                "in this project, use x-paas.swap",
 	"deploy.placement":             "use x-paas.constraints",
 }
 
@@ -100,7 +103,7 @@ func (s *service) reviewKey(key string, value any) {
 		s.reviewBuildArgs()
 	case key == "container_name", key == "hostname":
 		s.refuseCredentials(key, text)
-	case among(translatedKeys, key):
+	case among(translatedKeys, key), among(limitKeys, key) && s.follows(cluster.ComposeCPUAndSwap):
 		s.checkPlaceholders(key, text)
 	default:
 		s.reviewIgnored(key)

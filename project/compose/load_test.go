@@ -111,7 +111,9 @@ func TestKeysAreTranslatedNotedOrRefused(t *testing.T) {
 		"healthcheck: {disable: true}":                                                  {"kind:none"},
 		"healthcheck: {test: x, interval: 100ms}":                                       {"note", "raised to 1s"},
 		"x-paas: {check: {path: /up}, public: true}":                                    {"kind:http,path:/up"},
-		"deploy: {replicas: 3, resources: {limits: {memory: 1g, cpus: '2'}}}":           {"replicas:{main:3}", "memory_bytes:1073741824", "limits.cpus: ignored"},
+		"deploy: {replicas: 3, resources: {limits: {memory: 1g, cpus: '2'}}}":           {"replicas:{main:3}", "memory_bytes:1073741824", "cpu_limit_milli:2000"},
+		"cpus: 0.5\nmem_limit: 256m\nmemswap_limit: 1g":                                 {"cpu_limit_milli:500", "swap_bytes:805306368"},
+		"x-paas: {memory: 1G, reservation: 64M}":                                        {"memory_bytes:1073741824", "reserved_bytes:67108864"},
 		"x-paas: {autoscale: {max: 4}, release: bin/migrate, domains: [A.example.com]}": {"autoscale:{web:{min:1,max:4", "release:{command:[bin/migrate]", "host:a.example.com"},
 		"x-paas: {memory: lots}":                                                        {"refused compose.yaml:4 a x-paas.memory: memory must be a memory size"},
 		"x-paas: {check: {path: deploy.txt}}":                                           {"refused compose.yaml:4 a x-paas.check: health check path", "deploy.txt"},
@@ -162,7 +164,7 @@ func TestProjectsOfSeveralFiles(t *testing.T) {
 		files
 		wants []string
 	}{
-		"CRLF and BOM": {files{"compose.yaml": windows(withKeys("env_file: a.env\nuser: $U\ncpus: 1")), ".env": windows("U=me\n"), "a.env": windows("K=v\n")},
+		"CRLF and BOM": {files{"compose.yaml": windows(withKeys("env_file: a.env\nuser: $U\ncpu_shares: 2")), ".env": windows("U=me\n"), "a.env": windows("K=v\n")},
 			[]string{"user:me", "env:{K:v}", "compose.yaml:6"}},
 		"UTF-16":             {files{"docker-compose.yml": wide(withKeys("user: $U")), ".env": wide("U=me")}, []string{"user:me"}},
 		"environment first":  {files{"compose.yaml": withKeys("user: $U"), ".env": "U=file", "environment": "U=shell"}, []string{"user:shell"}},

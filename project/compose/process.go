@@ -11,6 +11,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"paas/builder/detect"
+	"paas/builder/schema"
 	"paas/cluster"
 )
 
@@ -97,7 +98,8 @@ func (s *service) readRelease(m *detect.Manifest, words []any) {
 		container := *p.Container
 		container.Restart = ""
 		s.out.Declaration.Processes[cluster.ProcessRelease] = cluster.Process{Command: s.hide(command), KeepEntrypoint: true,
-			Container: &container, MemoryBytes: p.MemoryBytes, ReservedBytes: p.ReservedBytes, Constraints: p.Constraints}
+			Container: &container, MemoryBytes: p.MemoryBytes, ReservedBytes: p.ReservedBytes, Constraints: p.Constraints,
+			CPULimitMilli: p.CPULimitMilli, SwapBytes: p.SwapBytes}
 	}
 }
 
@@ -144,9 +146,10 @@ func (s *service) readResources(set detect.ProcessSettings) {
 	p, deploy := &s.process, s.deploy()
 	limits, reserved := cmp.Or(deploy.Resources.Limits, &types.Resource{}), cmp.Or(deploy.Resources.Reservations, &types.Resource{})
 	p.MemoryBytes = cmp.Or(set.MemoryBytes, int64(limits.MemoryBytes), int64(s.MemLimit))
-	p.ReservedBytes = cmp.Or(set.MemoryBytes, int64(reserved.MemoryBytes), int64(s.MemReservation))
+	p.ReservedBytes = cmp.Or(set.ReservedBytes, set.MemoryBytes, int64(reserved.MemoryBytes), int64(s.MemReservation))
 	p.CPUMilli = cmp.Or(set.CPUMilli, int64(math.Round(float64(reserved.NanoCPUs)*1000)))
 	p.CPUReserved = p.CPUMilli > 0
+	s.readCPUAndSwap(limits)
 	if p.Container.Pids = int(cmp.Or(limits.Pids, s.PidsLimit)); p.Container.Pids < 0 || p.Container.Pids > cluster.MaxPids {
 		p.Container.Pids = cluster.MaxPids
 	}
@@ -157,6 +160,28 @@ func (s *service) readResources(set detect.ProcessSettings) {
 		p.StopFirst = true
 	}
 }
+
+func (s *service) readCPUAndSwap(limits *types.Resource) {
+	if !s.follows(cluster.ComposeCPUAndSwap) {
+		return
+	}
+	p, memory := &s.process, cmp.Or(int64(limits.MemoryBytes), int64(s.MemLimit), s.process.MemoryBytes)
+	if cores := cmp.Or(float64(limits.NanoCPUs), float64(s.CPUS)); cores > 0 {
+		p.CPULimitMilli = cmp.Or(p.CPULimitMilli, max(cluster.MinCPULimitMilli, int64(math.Round(min(cores*1000, schema.MaxCPUMilli)))))
+	}
+	switch total := int64(s.MemSwapLimit); {
+	case total == 0 || p.SwapBytes != 0:
+	case total < 0:
+		p.SwapBytes = unlimitedSwapBytes
+	case memory == 0 || total < memory:
+		s.refuse("memswap_limit", "set mem_limit to at most this size, or use x-paas.swap", "it is the sum of the memory limit and the swap")
+	default:
+		p.SwapBytes = total - memory
+	}
+}
+
+// unlimitedSwapBytes is more swap than a host has.
+const unlimitedSwapBytes = 1 << 40
 
 func (s *service) readReplicas() {
 	if n := cmp.Or(s.deploy().Replicas, s.Scale); n != nil {

@@ -7,7 +7,9 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/scheduler"
+	"paas/server/deploy/releaseplan"
 	"paas/store/command"
 )
 
@@ -18,16 +20,36 @@ func (s *processService) AdjustProcess(
 		return nil, err
 	}
 	return s.deployer.Change(ctx, name, "a change of "+string(t), func(st *cluster.State, app *cluster.App) (command.Command, error) {
-		settings := cluster.ManualSettings{MemoryBytes: in.MemoryBytes, CPUMilli: in.CPUMilli, Port: in.Port}
+		settings := in.Settings()
 		if in.Check != nil {
 			settings.Check = new(adjustCheck(currentCheck(st, app, t), *in.Check))
 		}
-		if reasons := scheduler.NeverFits(st, cluster.Process{}.With(settings)); reasons != nil {
+		if err := checkSize(st, app, t, settings); err != nil {
+			return nil, err
+		}
+		if reasons := scheduler.NeverFits(st, cluster.Process{MemoryBytes: in.ReservedBytes}.With(settings)); reasons != nil {
 			return nil, cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "%s was not resized: no node is large enough", t).
 				Because("%s", strings.Join(reasons, "; ")).WithFix("see the nodes' sizes", "paas nodes")
 		}
 		return command.AdjustProcess{By: s.By(ctx), App: name, Type: t, Settings: settings}, nil
 	})
+}
+
+// checkSize refuses the settings that the memory limit would leave without effect.
+func checkSize(st *cluster.State, app *cluster.App, t cluster.ProcessType, m cluster.ManualSettings) error {
+	p, exists := releaseplan.ProcessesOf(st, app.Name, app.Current)[t]
+	if !exists {
+		p = cluster.Process{MemoryBytes: st.ElasticMemory()}.With(app.Manual[t])
+	}
+	p, refused := p.With(m), cluster.Invalid("process", "%s was not resized", t)
+	if m.ReservedBytes > p.MemoryBytes {
+		return refused.Because("the reservation is above the memory limit of %s", format.Memory(p.MemoryBytes)).
+			WithFlags("raise the limit too", "memory=SIZE")
+	}
+	if why := releaseplan.UnusedRestart(t, p); why != "" && m.RestartBytes > 0 {
+		return refused.Because("%s", why).WithoutFlag("restart-above")
+	}
+	return nil
 }
 
 // currentCheck returns the health check that a process type has, or will probably have in the first release.

@@ -104,7 +104,7 @@ func (s *processService) Scale(ctx context.Context, name cluster.AppName, in api
 		return nil, err
 	}
 	if err := fits(st, app, quantities); err != nil {
-		return nil, err
+		return nil, control.WithRoomFixes(ctx, st, err)
 	}
 	if _, err := s.Store.Propose(ctx, command.Scale{By: s.By(ctx), App: name, Quantities: quantities}); err != nil {
 		return nil, err

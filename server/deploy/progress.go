@@ -319,6 +319,9 @@ func (w *watcher) outcome(ctx context.Context, st *cluster.State, x *cluster.Dep
 		all = diagnosis.Hint(fixes).Or(all...)
 	}
 	all = diagnosis.Advice(st, x, log).Or(all...)
+	if kind == cluster.KindUnplaceable || f.Symptom.Evicted {
+		all = control.RoomFixes(ctx, st).Or(cluster.NewFix("check the free capacity", "paas nodes"))
+	}
 	if r, err := st.Release(x.App, x.Release); err == nil && r.RollbackOf != 0 && f.Code == codeReleaseFailed && f.ExitCode != 0 {
 		skip := cluster.FlagFix("if it refuses newer migrations, repeat the rollback without it", "skip-release-command")
 		all = cluster.Fixes{skip}.Or(all...)
@@ -367,8 +370,6 @@ func headline(st *cluster.State, x *cluster.Deployment) string {
 
 func hint(app cluster.AppName, f *cluster.Failure) cluster.Fix {
 	switch f.Code {
-	case "rollout.unplaceable":
-		return cluster.NewFix("check the free capacity", "paas nodes")
 	case "cancelled":
 		return cluster.NewFix("deploy again when you are ready", "paas deploy -a %s", app)
 	case codeReleaseFailed:

@@ -158,10 +158,7 @@ func burstOrStable(burst, stable float64) float64 {
 // meanLoad returns the mean load over the last d, without traffic. l.mu must be held.
 func (l *Loads) meanLoad(replicas []measuredReplica, p *cluster.Process, now, d time.Duration) scheduler.Load {
 	out := scheduler.Load{Requests: math.NaN(), InFlight: math.NaN()}
-	each := float64(1000) // one core
-	if p.CPUReserved && p.CPUMilli > 0 {
-		each = float64(p.CPUMilli)
-	}
+	each := float64(p.FullLoadMilli())
 	l.pass++
 	hostCPU, hostSamples := 0.0, 0
 	for _, r := range replicas {

@@ -28,11 +28,9 @@ func (s *nodeService) info(n *cluster.Node) api.NodeInfo {
 // reserve adds what a live allocation takes of its node.
 func reserve(n *api.NodeInfo, st *cluster.State, a *cluster.Allocation) {
 	n.Allocations++
-	if rel, err := st.Release(a.App, a.Release); err == nil {
-		r := st.Settings().Reserves(rel.Processes[a.Type])
-		n.ReservedBytes += r.MemoryBytes
-		n.ReservedMilli += r.CPUMilli
-	}
+	r := st.ClaimOf(a)
+	n.ReservedBytes += r.MemoryBytes
+	n.ReservedMilli += r.CPUMilli
 }
 
 // find returns the node that a person means.

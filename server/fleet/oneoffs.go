@@ -29,6 +29,9 @@ func (o *OneOffs) Place(st *cluster.State, process cluster.Process, arch string)
 		return "", nil, err
 	}
 	mine := &scheduler.OneOff{Node: node, MemoryBytes: process.MemoryBytes}
+	if process.Burstable() { // its use is not measured
+		mine.MemoryBytes = min(process.MemoryBytes, max(process.ReservedBytes, cluster.DefaultMemoryBytes))
+	}
 	o.running = append(o.running, mine)
 	if o.ended == nil {
 		o.ended = make(chan struct{})

@@ -143,7 +143,8 @@ func (m *Manager) PrepareProject(ctx context.Context, in api.Project, send func(
 	}
 	plan, err := m.plan(ctx, in)
 	if err == nil { // the store would refuse an effect only when the project is partly applied
-		err = cmp.Or(applicable(plan, in.IfPlan), confirmWithApply(m.By(ctx).Terms.Check(plan.Effects), in.Name))
+		err = cmp.Or(control.WithRoomFixes(ctx, m.Store.State(), applicable(plan, in.IfPlan)),
+			confirmWithApply(m.By(ctx).Terms.Check(plan.Effects), in.Name))
 	}
 	if err != nil {
 		return nil, err

@@ -51,14 +51,12 @@ func follows(last, next cluster.Observation) bool {
 	if last.Result != "" { // a run ends once
 		return false
 	}
-	if last.StartedAt.Equal(next.StartedAt) && last.HealthySince.Equal(next.HealthySince) {
-		next.StartedAt, next.HealthySince = last.StartedAt, last.HealthySince
-	}
-	return clipped(next) != last
+	return !clipped(next).Equal(last)
 }
 
 // clipped returns o with its texts made safe to store and print.
 func clipped(o cluster.Observation) cluster.Observation {
+	o.UsedBytes = max(0, o.UsedBytes)
 	o.Reason, o.Symptom.Listening = oneLine(o.Reason), oneLine(o.Symptom.Listening)
 	return o
 }
@@ -73,6 +71,10 @@ func (c Observe) audit(d *cluster.Draft, before, after *cluster.Allocation) {
 	switch {
 	case o.State == cluster.AllocationFailed && before.Observed.State != cluster.AllocationFailed:
 		e.Action, e.Text = "instance.failed", fmt.Sprintf("%s failed", after.Instance())
+	case o.Symptom.AboveRestart && !before.Observed.Symptom.AboveRestart:
+		e.Action, e.Text = "instance.outgrown", fmt.Sprintf("%s %s", after.Instance(), o.Reason)
+		c.event(d, e)
+		return
 	case o.Restarts > before.Observed.Restarts, o.State == cluster.AllocationBackoff && before.Observed.State != cluster.AllocationBackoff:
 		// The end before this start was told as backoff.
 		if before.Observed.State == cluster.AllocationBackoff && o.State != cluster.AllocationBackoff {
@@ -242,7 +244,9 @@ func (c ApplyPlan) place(d *cluster.Draft) int {
 	load, placed := load{}, 0
 	for _, p := range c.Plan.Place {
 		need, ok := admissible(d.State(), p)
-		if !ok || !load.reserve(d.State(), p.Node, need) {
+		if ok && p.Overbooks {
+			delete(load, p.Node)
+		} else if !ok || !load.reserve(d.State(), p.Node, need) {
 			continue
 		}
 		mounts := mount(d, p)
@@ -252,7 +256,7 @@ func (c ApplyPlan) place(d *cluster.Draft) int {
 		d.PutAllocation(cluster.Allocation{
 			ID:  cluster.AllocationID(fmt.Sprintf("a-%d", d.NextSequence())),
 			App: p.App, Type: p.Type, Slot: p.Slot, Attempt: p.Attempt, Release: p.Release, Generation: p.Generation,
-			Node: p.Node, CreatedAt: c.At, Mounts: mounts, Moves: p.Moves,
+			Node: p.Node, CreatedAt: c.At, Mounts: mounts, Moves: p.Moves, ExpectedBytes: p.ExpectedBytes,
 			Desired: cluster.DesiredRun, DesiredIndex: d.State().Index(), DesiredAt: c.At, ObservedIndex: d.State().Index(),
 		})
 		placed++

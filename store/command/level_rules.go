@@ -149,6 +149,14 @@ var levelRules = []levelRule{
 		return slices.ContainsFunc(c.Renewed, func(v RenewedValue) bool { return v.Release != 0 || v.New.Links != nil })
 	}),
 	needs(cluster.LevelOrigins, func(c UnlinkApp) bool { return len(c.Keep)+len(c.Shared) > 0 }),
+	needs(cluster.LevelSizes, func(c AdjustProcess) bool { return c.Settings.NeedsLevelSizes() }),
+	needs(cluster.LevelSizes, func(c ApplyPlan) bool {
+		return slices.ContainsFunc(c.Plan.Place, func(p cluster.Placement) bool { return p.Overbooks || p.ExpectedBytes != 0 })
+	}),
+	needs(cluster.LevelSizes, func(c CreateRelease) bool {
+		return anyValue(c.Processes, func(p cluster.Process) bool { return p.Dynamic }) ||
+			c.Origin != nil && anyValue(c.Origin.Declared, cluster.ManualSettings.NeedsLevelSizes)
+	}),
 	needs(cluster.LevelTaskResults, func(c AdvanceTask) bool { return len(c.Checkpoint) > 0 || c.Discard }),
 	needs(cluster.LevelTaskResults, func(c CancelTask) bool { return c.Interrupt }),
 	needs(cluster.LevelTaskResults, func(c EndCopy) bool { return c.IfIncomplete }),
@@ -165,6 +173,12 @@ var levelRules = []levelRule{
 	omitsBelow(cluster.LevelOrigins, func(c *CreateJoin) { c.Join.Issuer = cluster.Issuer{} }),
 	omitsBelow(cluster.LevelOrigins, func(c *CreateToken) { c.Token.Issuer = cluster.Issuer{} }),
 	omitsBelow(cluster.LevelOrigins, func(c *RevokeToken) { c.Logout = false }),
+	omitsBelow(cluster.LevelSizes, func(c *Observe) {
+		c.Observations = slices.Clone(c.Observations)
+		for i := range c.Observations {
+			c.Observations[i].Observation.UsedBytes = 0
+		}
+	}),
 
 	// Records that know their own level
 	needsLevelOf(func(c AddExtensions) int { return cluster.Service{Extensions: c.Names}.Level() }),

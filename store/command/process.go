@@ -275,13 +275,7 @@ func (c AdjustProcess) record(d *cluster.Draft) {
 
 // describe returns the change, as in "web memory 1024M, cpu 0.5".
 func (c AdjustProcess) describe() string {
-	var parts []string
-	if n := c.Settings.MemoryBytes; n != 0 {
-		parts = append(parts, fmt.Sprintf("memory %dM", n>>20))
-	}
-	if n := c.Settings.CPUMilli; n != 0 {
-		parts = append(parts, fmt.Sprintf("cpu %g", float64(n)/1000))
-	}
+	parts := c.Settings.DescribeSizes()
 	if n := c.Settings.Port; n != 0 {
 		parts = append(parts, fmt.Sprintf("port %d", n))
 	}

@@ -75,6 +75,7 @@ func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	c.setDefaults(d.State(), &app)
+	app.Elastic = d.State().IsElastic(&app)
 	if app.Latest == 0 || app.IsReview() {
 		app.Formation = cluster.CloneConfig(app.Formation)
 		for t, n := range c.DefaultFormation { // each type once: order does not matter

@@ -49,6 +49,20 @@ var addedSinceFormat4 = map[string]string{
 	"command.CancelTask.Interrupt":   "it needs level 6",
 	"command.EndCopy.IfIncomplete":   "it needs level 6",
 
+	"cluster.Allocation.expected_bytes":      "it needs level 6",
+	"cluster.App.elastic":                    "it needs level 6",
+	"cluster.ManualSettings.cpu_limit_milli": "it needs level 6",
+	"cluster.ManualSettings.reserved_bytes":  "it needs level 6",
+	"cluster.ManualSettings.restart_bytes":   "it needs level 6",
+	"cluster.ManualSettings.swap_bytes":      "it needs level 6",
+	"cluster.Observation.used_bytes":         "it needs level 6",
+	"cluster.Placement.expected_bytes":       "it needs level 6",
+	"cluster.Placement.overbooks":            "it needs level 6",
+	"cluster.Process.cpu_limit_milli":        "it needs level 6",
+	"cluster.Process.dynamic":                "it needs level 6",
+	"cluster.Process.restart_bytes":          "it needs level 6",
+	"cluster.Process.swap_bytes":             "it needs level 6",
+
 	"command.ChangeProjectConfig.Inherited": "it is omitted below level 6",
 	"cluster.Project.inherited":             "it is set from level 6 on",
 

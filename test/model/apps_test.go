@@ -58,6 +58,16 @@ func (m *model) resize(app cluster.AppName, n int) error {
 	return servertest.ErrorOf(m.client().AdjustProcess(m.ctx(), app, m.processOf(app), api.AdjustProcess{MemoryBytes: int64(40+n) << 20}))
 }
 
+// limit sets the sizes besides the memory limit, or turns them off.
+func (m *model) limit(app cluster.AppName, n int) error {
+	m.ask(app, "size")
+	in := api.AdjustProcess{ReservedBytes: int64(8+n%16) << 20, CPULimitMilli: int64(500 + n), SwapBytes: 64 << 20, RestartBytes: 32 << 20}
+	if n%3 == 0 {
+		in.CPULimitMilli, in.SwapBytes, in.RestartBytes = cluster.Off, cluster.Off, cluster.Off
+	}
+	return servertest.ErrorOf(m.client().AdjustProcess(m.ctx(), app, m.processOf(app), in))
+}
+
 func (m *model) setCheck(app cluster.AppName, n int) error {
 	m.ask(app, "check")
 	return servertest.ErrorOf(m.client().AdjustProcess(m.ctx(), app, m.processOf(app), api.AdjustProcess{Check: &api.AdjustCheck{Path: fmt.Sprint("/up", n)}}))

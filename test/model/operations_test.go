@@ -59,6 +59,7 @@ func appOperations() map[string]modelOperation {
 		"set a variable":              {2, (*model).setVariable, 0},
 		"unset a variable":            {1, (*model).unsetVariable, 0},
 		"resize":                      {1, (*model).resize, 0},
+		"limit CPU and swap":          {1, (*model).limit, 0},
 		"set a check":                 {1, (*model).setCheck, 0},
 		"set a job":                   {1, (*model).setJob, guarded},
 		"remove a job":                {1, (*model).removeJob, 0},

@@ -3,30 +3,12 @@ package scale
 import (
 	"cmp"
 	"context"
-	"math"
 	"net/url"
 
 	"paas/api"
 	"paas/cluster"
 	"paas/ui/web"
 )
-
-// resize changes the fields that the user has edited, so that the others keep following the app's source.
-func resize(ctx context.Context, v *web.Visit) (string, error) {
-	f := v.Form()
-	var in api.AdjustProcess
-	if f.Text("memory") != f.Text("old-memory") {
-		if in.MemoryBytes = int64(f.Int("memory", "Memory")) << 20; in.MemoryBytes == 0 {
-			f.Reject("Memory", "at least 8 MiB")
-		}
-	}
-	if f.Text("cpu") != f.Text("old-cpu") {
-		if in.CPUMilli = int64(math.Round(f.Float("cpu", "CPU") * 1000)); in.CPUMilli == 0 {
-			f.Reject("CPU", "a number of cores, such as 0.5")
-		}
-	}
-	return adjust(ctx, v, f, in)
-}
 
 func changeCheck(ctx context.Context, v *web.Visit) (string, error) {
 	f := v.Form()

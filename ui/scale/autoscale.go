@@ -19,13 +19,11 @@ type processPage struct {
 	App     *api.AppInfo
 	Type    cluster.ProcessType
 	Process api.ProcessInfo
-	// Memory and CPU are the values of their fields, in MB and cores. CPU is "" if none is reserved.
-	Memory int64
-	CPU    string
-	Auto   *api.AutoscaleInfo // nil if it is scaled manually
-	Policy cluster.Autoscale  // that of Auto, or a suggestion
-	Period chart.Period
-	Charts []chart.Chart
+	Size    sizeSection
+	Auto    *api.AutoscaleInfo // nil if it is scaled manually
+	Policy  cluster.Autoscale  // that of Auto, or a suggestion
+	Period  chart.Period
+	Charts  []chart.Chart
 }
 
 func showProcess(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -46,11 +44,8 @@ func showProcess(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if !exists {
 		return nil, cluster.NotFound("process", "%s has no process type %.60q", a.Name, t).WithHint("see the Scale page")
 	}
-	p := &processPage{App: a, Type: t, Process: info, Memory: info.MemoryBytes >> 20, Period: v.Period(),
+	p := &processPage{App: a, Type: t, Process: info, Size: sizeOf(ctx, v, a, list, t), Period: v.Period(),
 		Policy: cluster.Autoscale{Min: max(1, info.Quantity), Max: max(10, info.Quantity), CPUPercent: cluster.DefaultCPUPercent}}
-	if info.CPUReserved {
-		p.CPU = fmt.Sprint(float64(info.CPUMilli) / 1000)
-	}
 	var active cluster.Autoscale
 	if i := slices.IndexFunc(all, func(x api.AutoscaleInfo) bool { return x.Type == t }); i >= 0 {
 		p.Auto, p.Policy, active = &all[i], all[i].Autoscale, all[i].Autoscale
@@ -67,10 +62,7 @@ func loadMetrics(t cluster.ProcessType, p cluster.Process, policy cluster.Autosc
 	of := fmt.Sprintf(`{process=%q}`, t)
 	replicas := fmt.Sprintf(`sum(paas_app_instances{process=%q,state="healthy"})`, t)
 	each := func(total string) string { return fmt.Sprintf("sum(%s) / (%s > 0)", total, replicas) }
-	cores := 1.0
-	if p.CPUReserved {
-		cores = float64(p.CPUMilli) / 1000
-	}
+	cores := float64(p.FullLoadMilli()) / 1000
 	all := []chart.Metric{{Title: "Replicas", Class: "area", Query: replicas},
 		{Title: "CPU per replica", Unit: "%", Class: "hot", Target: float64(policy.CPUPercent),
 			Query: fmt.Sprintf("avg(rate(paas_instance_cpu_seconds_total%s[WINDOW])) * 100 / %g", of, cores)},

@@ -103,7 +103,7 @@ func (s *Manager) describeService(
 		return create, l, err
 	}
 	if create, err = createCommand(s.Store.State(), in, recipe, plan); err != nil {
-		return create, l, err
+		return create, l, control.WithRoomFixes(ctx, s.Store.State(), err)
 	}
 	l = launch{recipe: recipe, service: create.Service, plan: plan}
 	l.Description = fmt.Sprintf("Create %s, plan %s", create.Service, plan.Name)

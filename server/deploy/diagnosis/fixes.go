@@ -40,7 +40,7 @@ func OfDeployment(st *cluster.State, x *cluster.Deployment, log []string) (fixes
 		fixes = append(fixes, api.Fix{Kind: api.FixPort, Title: fmt.Sprint("Use port ", port), Port: port,
 			Commands: []string{fmt.Sprint(retry, " --port ", port)}})
 	}
-	if f.Code == "rollout.oom" || f.Symptom.OutOfMemory || outOfMemoryRE().MatchString(text) {
+	if f.Code == "rollout.oom" && !f.Symptom.Evicted || f.Symptom.OutOfMemory || outOfMemoryRE().MatchString(text) {
 		if more := 2 * r.Processes[FailedType(x)].MemoryBytes; scheduler.NeverFits(st, cluster.Process{MemoryBytes: more}) == nil {
 			fixes = append(fixes, api.Fix{Kind: api.FixMemory, Title: "Retry with " + format.Bytes(more), MemoryBytes: more,
 				Commands: []string{fmt.Sprintf("%s --memory %dM", retry, more>>20)}})

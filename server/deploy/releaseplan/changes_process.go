@@ -106,7 +106,10 @@ func settingsOf(p cluster.Process) []setting {
 		{"port", fmt.Sprint(p.Port), false},
 		{"memory", mib(p.MemoryBytes), false},
 		{"reservation", mib(cmp.Or(p.ReservedBytes, p.MemoryBytes)), false},
+		{"swap", optional(p.SwapBytes, mib(p.SwapBytes)), false},
+		{"restart above", optional(p.RestartBytes, mib(p.RestartBytes)), false},
 		{"cpu", cpu, false},
+		{"cpu limit", optional(p.CPULimitMilli, fmt.Sprint(float64(p.CPULimitMilli)/1000)), false},
 		{"health check", text(check), true},
 		{"stop grace", cmp.Or(p.StopGrace, cluster.DefaultStopGrace).String(), false},
 		{"restart", string(cmp.Or(p.Container.RestartPolicy(), cluster.RestartAlways)), false},
@@ -118,6 +121,14 @@ func settingsOf(p cluster.Process) []setting {
 		{"schedule", text(p.Job), true},
 		{"container", text(container), true},
 	}
+}
+
+// optional returns the text of a setting for which 0 means none.
+func optional(value int64, text string) string {
+	if value == 0 {
+		return "none"
+	}
+	return text
 }
 
 // differingKeys compares two JSON objects.

@@ -37,11 +37,10 @@ func applyManualSettings(
 		replaced := func(setting string) {
 			warnings = append(warnings, fmt.Sprintf("the %s of %s in %s replaces the one that was set manually", setting, t, file))
 		}
-		if dropDeclared(&m.MemoryBytes, declared.MemoryBytes) {
-			replaced("memory")
-		}
-		if dropDeclared(&m.CPUMilli, declared.CPUMilli) {
-			replaced("CPU")
+		for i, size := range m.Sizes() {
+			if dropDeclared(size.Value, *declared.Sizes()[i].Value) {
+				replaced(size.Name)
+			}
 		}
 		if dropDeclared(&m.Port, declared.Port) {
 			replaced("port")
@@ -52,7 +51,10 @@ func applyManualSettings(
 			}
 			m.Check = nil
 		}
-		made.Processes[t] = p.With(m)
+		if p = p.With(m); d == nil && declared.ReservedBytes != 0 { // a manual limit would replace it
+			p.Reserve(declared.ReservedBytes)
+		}
+		made.Processes[t] = p
 	}
 	return warnings
 }

@@ -89,13 +89,16 @@ func (p *Plan) adapt(st *cluster.State, app *cluster.App, made builder.Result, o
 		if declare(st, o.Declaration, current, &made); o.Declaration == current.Declaration {
 			made.Declared = nil // only an apply of the file replaces what a command has set
 		}
+	} else if st.IsElastic(app) {
+		applyElasticDefaults(st, &made)
 	}
 	p.dropUnsupported(st, made.Processes)
 	if app.IsReview() {
 		fitReview(st, app, &made)
 	}
 	dropped := applyManualSettings(&made, o.Declaration, manualSettings(st, app, o.Settings))
-	p.Warnings = slices.Concat(p.Warnings, dropped, architectureWarnings(st, &made), volumeWarnings(st, app.Name, &made, o))
+	p.Warnings = slices.Concat(p.Warnings, dropped, sizeWarnings(made.Processes), architectureWarnings(st, &made),
+		volumeWarnings(st, app.Name, &made, o))
 	return &made
 }
 

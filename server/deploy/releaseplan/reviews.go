@@ -55,6 +55,7 @@ func fitReview(st *cluster.State, app *cluster.App, made *builder.Result) {
 			limit = current.Processes[cluster.ProcessWeb]
 		}
 		p.MemoryBytes = min(p.MemoryBytes, cmp.Or(limit.MemoryBytes, cluster.DefaultMemoryBytes))
+		p.CPULimitMilli, p.SwapBytes = cmp.Or(limit.CPULimitMilli, p.CPULimitMilli), min(p.SwapBytes, limit.SwapBytes)
 		p.ReservedBytes = min(p.ReservedBytes, p.MemoryBytes)
 		p.CPUMilli, p.CPUReserved = cluster.DefaultCPUMilli, false
 		var traffic *cluster.TrafficRules

@@ -198,6 +198,7 @@ func limitService(st *cluster.State, s *api.ProjectService, original *cluster.Ap
 	for t, p := range d.Processes {
 		p.MemoryBytes = min(cmp.Or(p.MemoryBytes, limit.MemoryBytes), limit.MemoryBytes)
 		p.ReservedBytes = min(p.ReservedBytes, cluster.ServiceReservedBytes, p.MemoryBytes)
+		p.CPULimitMilli, p.SwapBytes = cmp.Or(limit.CPULimitMilli, p.CPULimitMilli), min(p.SwapBytes, limit.SwapBytes)
 		p.CPUMilli, p.CPUReserved, p.Constraints, p.Autoscale = 0, false, limit.Constraints, nil
 		d.Processes[t] = p
 	}

@@ -131,7 +131,8 @@ func (b *baseline) steadyReplicas(d *cluster.Draft, app *cluster.App, current *c
 		kept := *a
 		kept.Release, kept.Generation, kept.Moves = app.Current, app.Generation[a.Type], ""
 		if !a.Finished() {
-			kept.Observed = cluster.Observation{State: cluster.AllocationHealthy, StartedAt: since, HealthySince: since}
+			kept.Observed = cluster.Observation{State: cluster.AllocationHealthy, StartedAt: since, HealthySince: since,
+				UsedBytes: a.Observed.UsedBytes}
 			kept.HealthyAt = since
 		}
 		d.PutAllocation(kept)
@@ -208,7 +209,7 @@ func (b *baseline) release(app cluster.AppName) *cluster.Release {
 }
 
 func (b *baseline) memoryOf(p process) int64 {
-	return b.st.Settings().Reserves(b.release(p.app).Processes[p.typ]).MemoryBytes
+	return b.st.ExpectedClaim(b.release(p.app), p.typ).MemoryBytes
 }
 
 // runs reports whether a process type with a volume has its replica on a node that is not lost.
@@ -231,7 +232,7 @@ func (b *baseline) lostVolume(p process, lost map[cluster.NodeID]bool) *cluster.
 func (b *baseline) freeMemory() (bytes int64) {
 	for n := range b.st.Nodes() {
 		if n.Schedulable() && !n.Reserved() {
-			bytes += max(0, n.MemoryBytes-b.st.ReservedOn(n.ID).MemoryBytes)
+			bytes += max(0, n.MemoryBytes-b.st.ClaimedOn(n.ID).MemoryBytes)
 		}
 	}
 	return bytes

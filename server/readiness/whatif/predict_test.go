@@ -25,6 +25,16 @@ func TestPredictions(t *testing.T) {
 		w.PutBackupSettings(&cluster.BackupSettings{Bucket: &cluster.Bucket{URL: "https://s3.example.com/b"}})
 		w.copies, w.state = map[cluster.NodeID]time.Duration{"h1": 0, "": 5 * time.Minute}, &api.StateBackup{At: scale.Now().Add(-3 * time.Minute)}
 	}
+	grown := func(w *world) {
+		w.web("shop", 6, 512)
+		w.release("shop", 1, sized(512).With(cluster.ManualSettings{ReservedBytes: 32 << 20}), "web")
+		w.settle()
+		for found := range w.State().Allocations() {
+			a := *found
+			a.Observed.UsedBytes, a.Observed.Restarts = 400<<20, 1
+			w.PutAllocation(a)
+		}
+	}
 	viewer := database(func(w *world) { bucket(w); w.rights.Role = cluster.RoleViewer })
 	for name, c := range map[string]struct {
 		zones string
@@ -32,22 +42,23 @@ func TestPredictions(t *testing.T) {
 		flags string
 		want  string // parts of the report, separated by |; those after a ! must be absent
 	}{
-		"enough room":       {"abc", web(3, 400), "lose zone=b", "the cluster survives|shop recovers|!paas"},
-		"no room":           {"abc", web(6, 400), "lose zone=b", "1 app shrinks, 800 MiB of memory|web has 4 of 6|--add zone=a"},
-		"a full zone":       {"abcaa", web(6, 400), "lose zone=b", "web has 5 of 6|zones uneven|!: down|--add zone=c"},
-		"the advice helps":  {"abcaa", web(6, 400), "lose zone=b add zone=c", "the cluster survives|1 agent with 1 GiB in zone c"},
-		"one replica":       {"abc", web(1, 64), "", "the cluster survives|shop restarts|paas scale web=2 -a shop"},
-		"no quorum":         {"aab", web(2, 64), "lose zone=a", "the quorum is lost|1 of 2 replicas: nothing is rescheduled|!of memory"},
-		"overlapping nodes": {"abc", web(3, 64), "lose zone=a lose node=h1", "zone a and node h1|{3 2 true 3 2}"},
-		"the worst zone":    {"abb", web(3, 64), "", "node 0 true|zone b zone 0 false"},
-		"one zone":          {"aaa", web(3, 64), "", "!zone a"},
-		"a scale that fits": {"abc", web(3, 400), "scale shop=6", "{shop web 6 6 [] }|shop shrinks"},
-		"too many replicas": {"abc", web(3, 400), "scale shop/web=7", "419430400 [{shop web 7 6 [7]"},
-		"new servers":       {"a", web(2, 64), "add count=2,role=server", "the cluster survives|shop recovers"},
-		"autoscaled":        {"abc", asleep, "scale shop=5", "{shop web 5 5"},
-		"asleep, no quorum": {"aab", asleep, "lose zone=a", "shop stops it cannot wake up"},
-		"asleep, no volume": {"abc", func(w *world) { asleep(w); w.volume("shop", "data", "web", "h3") }, "", "node h3|cannot wake up: volume"},
-		"a learner":         {"abc", func(w *world) { w.learners = []cluster.NodeID{"h3"} }, "lose node=h1", "the quorum is lost"},
+		"enough room":            {"abc", web(3, 400), "lose zone=b", "the cluster survives|shop recovers|!paas"},
+		"no room":                {"abc", web(6, 400), "lose zone=b", "1 app shrinks, 800 MiB of memory|web has 4 of 6|--add zone=a"},
+		"more use than reserved": {"abc", grown, "lose zone=b", "1 app shrinks, 800 MiB of memory|web has 4 of 6"},
+		"a full zone":            {"abcaa", web(6, 400), "lose zone=b", "web has 5 of 6|zones uneven|!: down|--add zone=c"},
+		"the advice helps":       {"abcaa", web(6, 400), "lose zone=b add zone=c", "the cluster survives|1 agent with 1 GiB in zone c"},
+		"one replica":            {"abc", web(1, 64), "", "the cluster survives|shop restarts|paas scale web=2 -a shop"},
+		"no quorum":              {"aab", web(2, 64), "lose zone=a", "the quorum is lost|1 of 2 replicas: nothing is rescheduled|!of memory"},
+		"overlapping nodes":      {"abc", web(3, 64), "lose zone=a lose node=h1", "zone a and node h1|{3 2 true 3 2}"},
+		"the worst zone":         {"abb", web(3, 64), "", "node 0 true|zone b zone 0 false"},
+		"one zone":               {"aaa", web(3, 64), "", "!zone a"},
+		"a scale that fits":      {"abc", web(3, 400), "scale shop=6", "{shop web 6 6 [] }|shop shrinks"},
+		"too many replicas":      {"abc", web(3, 400), "scale shop/web=7", "419430400 [{shop web 7 6 [7]"},
+		"new servers":            {"a", web(2, 64), "add count=2,role=server", "the cluster survives|shop recovers"},
+		"autoscaled":             {"abc", asleep, "scale shop=5", "{shop web 5 5"},
+		"asleep, no quorum":      {"aab", asleep, "lose zone=a", "shop stops it cannot wake up"},
+		"asleep, no volume":      {"abc", func(w *world) { asleep(w); w.volume("shop", "data", "web", "h3") }, "", "node h3|cannot wake up: volume"},
+		"a learner":              {"abc", func(w *world) { w.learners = []cluster.NodeID{"h3"} }, "lose node=h1", "the quorum is lost"},
 		"a server is down": {"abc", func(w *world) { w.editNode("h3", func(n *cluster.Node) { n.State = cluster.NodeDown }) },
 			"lose node=h1 lose node=h3", "{3 1 false 3 1}|bring back"},
 		"the last router": {"abc", func(w *world) {

@@ -43,7 +43,7 @@ func (b *baseline) candidates(kind cluster.LossKind) (try []*candidate, untried 
 		c.pinned = b.pinnedTo(c.nodes)
 		for _, n := range c.nodes {
 			if len(groups) > maxTrials {
-				c.reservedBytes += b.st.ReservedOn(n.ID).MemoryBytes
+				c.reservedBytes += b.st.ClaimedOn(n.ID).MemoryBytes
 			}
 		}
 		risky += count(c.vital || c.tight || c.pinned > 0)

@@ -1,0 +1,45 @@
+package releaseplan
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"paas/builder"
+	"paas/cluster"
+	"paas/cluster/format"
+)
+
+// applyElasticDefaults replaces the builder's default size, which is that of the apps that are not cluster.App.Elastic.
+func applyElasticDefaults(st *cluster.State, made *builder.Result) {
+	for t, p := range made.Processes {
+		if made.Declared[t].MemoryBytes == 0 && (p.Dynamic || p.ReservedBytes == 0 && p.MemoryBytes == cluster.DefaultMemoryBytes) {
+			p.MemoryBytes = max(p.MemoryBytes, st.ElasticMemory())
+			p.Reserve(cmp.Or(p.ReservedBytes, cluster.ElasticReservedBytes))
+			made.Processes[t] = p
+		}
+	}
+}
+
+// sizeWarnings names the restart thresholds that have no effect.
+func sizeWarnings(processes map[cluster.ProcessType]cluster.Process) (all []string) {
+	for _, t := range slices.Sorted(maps.Keys(processes)) {
+		if why := UnusedRestart(t, processes[t]); why != "" {
+			all = append(all, fmt.Sprintf("restart_above of %s has no effect, because %s", t, why))
+		}
+	}
+	return all
+}
+
+// UnusedRestart returns why the restart threshold of a process has no effect, or "".
+func UnusedRestart(t cluster.ProcessType, p cluster.Process) string {
+	switch {
+	case p.RestartBytes == 0:
+	case p.Job != nil || t == cluster.ProcessRelease:
+		return "jobs and release commands are never restarted"
+	case p.RestartBytes >= p.MemoryBytes:
+		return "the restart threshold is not below the memory limit of " + format.Memory(p.MemoryBytes)
+	}
+	return ""
+}
