@@ -25,6 +25,7 @@ import (
 	"paas/agent/images"
 	"paas/agent/logs"
 	"paas/agent/metrics"
+	"paas/agent/pressure"
 	"paas/agent/replica"
 	"paas/agent/tunnel"
 	"paas/api/mesh"
@@ -55,6 +56,7 @@ type Agent struct {
 	inventory    *replica.Inventory
 	calls        *calls.Handler
 	space        *spaceWatch
+	guard        *pressure.Guard // nil without Docker
 	meter        *metrics.Meter
 	disks        *diskcheck.Checker
 	retention    *images.Retention // nil without a mirror
@@ -145,7 +147,7 @@ func (a *Agent) newCalls() *calls.Handler {
 	c := calls.Config{
 		Cluster: a.config.Cluster, Life: a.life, Runtime: a.runtime, Registry: a.endpoint,
 		Assignment: a.reconciler.Assignment, Observed: a.board.Get, VolumesChanged: a.inventory.Refresh,
-		Pins: a.pins, Archive: a.archive, Logs: a.logs, Running: claimed, Host: a,
+		Pins: a.pins, Archive: a.archive, Logs: a.logs, Running: claimed, Host: a, Guard: a.guard,
 	}
 	if a.router != nil {
 		c.Router = a.router
@@ -206,10 +208,13 @@ func (a *Agent) remember() error {
 		return errors.Join(err, a.closeMirror(), a.memory.close())
 	}
 	a.life, a.inventory, a.pins, a.archive = engine.RandomName(), replica.NewInventory(), images.NewPins(), logs.NewArchive()
+	if a.docker != nil {
+		a.guard = pressure.New(a.log)
+	}
 	a.reconciler = replica.New(replica.Config{
 		Cluster: a.config.Cluster, Life: a.life, Runtime: a.runtime, Registry: a.endpoint, Board: a.board,
 		Save: a.memory.saveObserved, Inventory: a.inventory, Pins: a.pins, Archive: a.archive, Logs: a.logs, Logger: a.log,
-		TrackProcess: func(id cluster.AllocationID, pid int) { a.meter.Track(id, pid) },
+		Guard: a.guard, TrackProcess: func(id cluster.AllocationID, pid int) { a.meter.Track(id, pid) },
 	}, set)
 	a.disks = a.reconciler.NewDiskCheck()
 	return nil
@@ -270,6 +275,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	g.Go(func() error { a.memory.retryWrites(ctx, a.log); return nil })
 	g.Go(func() error { return a.space.run(ctx) })
 	g.Go(func() error { return a.meter.Run(ctx) })
+	g.Go(func() error { return a.guard.Run(ctx) })
 	if a.logs != nil {
 		g.Go(func() error { return a.logs.Run(ctx) })
 	}

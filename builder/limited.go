@@ -84,6 +84,8 @@ func (j *job) buildLimited(ctx context.Context, kind Engine, s buildSpec) (strin
 	id, err := j.buildBeating(ctx, kind, s)
 	if ended, ok := errors.AsType[*engineError](err); ok && watch.RanOut() {
 		return "", &engineError{outOfMemory(ended.text, memory)}
+	} else if ok && killedRE().MatchString(ended.text) {
+		return "", &engineError{"the build was killed, probably because its node ran out of memory; " + plainBuildError(ended.text)}
 	}
 	return id, err
 }

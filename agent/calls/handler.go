@@ -8,6 +8,7 @@ import (
 	"paas/agent/engine"
 	"paas/agent/images"
 	"paas/agent/logs"
+	"paas/agent/pressure"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/format"
@@ -26,6 +27,7 @@ type Config struct {
 	Pins           *images.Pins
 	Archive        *logs.Archive
 	Logs           *logs.Collector // nil keeps no logs of one-off commands
+	Guard          *pressure.Guard // may be nil
 	Host           mesh.HostChecker
 	Router         RouterCache // nil without a router
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"paas/agent/engine"
+	"paas/agent/pressure"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -65,8 +66,19 @@ func (c *Handler) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) 
 		defer kept.Flush()
 		t = kept
 	}
+	return c.follow(ctx, id, s, t, st, hangup)
+}
+
+// follow connects a terminal to a running command, under the memory guard, and returns its exit code.
+func (c *Handler) follow(ctx context.Context, id string, s engine.Spec, t mesh.Terminal, st engine.Stream, hangup func()) (int, error) {
+	running, _ := c.config.Runtime.Containers.Inspect(ctx, id) // on failure it is not watched
+	memory := c.config.Guard.Watch(running, func() pressure.Workload { return pressure.Workload{Assignment: s.Assignment, OneOff: true} })
+	defer memory.Close()
 	if err := connect(ctx, t, st, hangup); err != nil {
 		return 0, err
+	}
+	if why := memory.Eviction(); why != "" {
+		_ = t.Send(ctx, mesh.Frame{Kind: mesh.FrameStderr, Data: []byte("paas: the command " + why + "\r\n")}) // the exit code follows anyway
 	}
 	return st.Exit(ctx)
 }

@@ -1,9 +1,11 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	cerrdefs "github.com/containerd/errdefs"
 	dockercontainer "github.com/docker/docker/api/types/container"
@@ -130,7 +132,7 @@ func containerConfig(s Spec) *dockercontainer.Config {
 	return c
 }
 
-// hostConfig returns the limits and permissions of a container. Apart from applyOptions, it depends only on the two
+// hostConfig returns the limits and permissions of a container. Apart from applyOptions, it depends only on the
 // resource figures, the paths of volumes, and Docker's features. Users cannot request privileges, host files, host
 // namespaces, devices or published ports.
 func hostConfig(s Spec, g gifts) *dockercontainer.HostConfig {
@@ -152,22 +154,38 @@ func hostConfig(s Spec, g gifts) *dockercontainer.HostConfig {
 		LogConfig:     dockercontainer.LogConfig{Type: "json-file", Config: map[string]string{"max-size": "10m", "max-file": "3"}},
 		Resources: dockercontainer.Resources{
 			Memory:     memory,
-			MemorySwap: memory, // the same: no swap
-			CPUShares:  max(minCPUShares, p.CPUMilli*1024/1000),
-			NanoCPUs:   nanoCPUs(g.cpus),
+			MemorySwap: memory + p.SwapBytes,
+			CPUShares:  cpuShares(s),
+			NanoCPUs:   min(nanoCPUs(g.cpus), cmp.Or(p.CPULimitMilli*1e6, math.MaxInt64)),
 			Ulimits:    openFilesLimit(g.openFiles),
 			PidsLimit:  new(pidsLimit(memory)),
 		},
 	}
 }
 
-// oomScore makes the kernel's OOM killer choose one-off commands before replicas, because the scheduler may place them
-// on a full host.
-func oomScore(s Spec) int {
-	if run := s.Assignment.Run; s.OneOff != nil || run != nil && len(run.Command) > 0 {
-		return 500 // of 1000
+// databaseWeight is the CPU weight of a database that requests none, in multiples of an app's. Many apps wait for it.
+const databaseWeight = 4
+
+func cpuShares(s Spec) int64 {
+	p := s.Assignment.Process
+	if s.Assignment.Database && s.OneOff == nil && !p.CPUReserved {
+		p.CPUMilli *= databaseWeight
 	}
-	return 0
+	return max(minCPUShares, p.CPUMilli*1024/1000)
+}
+
+// oomScore orders the victims of the kernel's OOM killer, from 0 to 1000, for when memory runs out faster than package
+// pressure reacts. No score is negative, because an unprivileged Docker would then not start the container.
+func oomScore(s Spec) int {
+	switch run := s.Assignment.Run; {
+	case s.OneOff != nil || run != nil && len(run.Command) > 0: // the scheduler may place it on a full host
+		return 700
+	case s.Assignment.Database:
+		return 0
+	case s.Assignment.Process.Burstable():
+		return 600
+	}
+	return 300
 }
 
 // nanoCPUs returns the CPU cap of one container on a host with cpus cores, in billionths of a core; 0 means none. Below

@@ -12,6 +12,7 @@ import (
 type Details struct {
 	Throttled        time.Duration // time throttled by its CPU limit
 	LimitBytes       int64         // memory limit; 0 means none
+	ResidentBytes    int64         // as in MemoryGroup.ResidentBytes
 	OOMKills         int64         // processes that were killed because its memory ran out
 	DiskReadBytes    int64
 	DiskWrittenBytes int64
@@ -25,7 +26,7 @@ const unlimited = 1 << 60
 
 // Details returns the current detailed counters.
 func (g *Gauge) Details() Details {
-	var d Details
+	d := Details{ResidentBytes: g.Memory().ResidentBytes()}
 	if g.unified {
 		d.Throttled = time.Duration(field(contents(g.quota, "cpu.stat"), "throttled_usec")) * time.Microsecond
 		d.LimitBytes = number(contents(g.memory, "memory.max"))

@@ -31,8 +31,10 @@ func (s Spec) Hash() string {
 		Mounts      []string           `json:",omitempty"` // replicas without volumes keep the hash that they had
 		Container   *cluster.Container `json:",omitempty"`
 		Files       []mesh.File        `json:",omitempty"`
+		CPULimit    int64              `json:",omitempty"`
+		Swap        int64              `json:",omitempty"`
 	}{cluster.Image{Repository: a.Image.Repository, Digest: a.Image.Digest}, p.Command, p.KeepEntrypoint, p.Port,
-		p.MemoryBytes, p.CPUMilli, s.env(), mounts, p.Container, a.Files})
+		p.MemoryBytes, p.CPUMilli, s.env(), mounts, p.Container, a.Files, p.CPULimitMilli, p.SwapBytes})
 	if err != nil {
 		panic("agent: hash of plain data: " + err.Error()) // strings and numbers always encode
 	}

@@ -104,6 +104,7 @@ func (m *Meter) replicaReading(id cluster.AllocationID, g *trackedGauge) (metric
 	r.Add(metric.InstanceCPU, g.last.CPU.Seconds())
 	r.Add(metric.InstanceMemory, float64(g.last.MemoryBytes))
 	d := g.Details()
+	r.Add(metric.InstanceMemoryResident, float64(d.ResidentBytes))
 	if d.LimitBytes > 0 {
 		r.Add(metric.InstanceMemoryLimit, float64(d.LimitBytes))
 	}

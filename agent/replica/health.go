@@ -76,6 +76,7 @@ func (r *replica) attend(live context.Context) (happening, []string) {
 	defer limit.Stop()
 	calm := r.crash.expiry(r.phase)
 	defer calm.Stop()
+	measurements := r.measureTicks()
 	last, told := error(nil), begun
 	for {
 		select {
@@ -104,6 +105,8 @@ func (r *replica) attend(live context.Context) (happening, []string) {
 				told = time.Now()
 			}
 			timer.Reset(r.nextWait(check, time.Since(begun), last))
+		case <-measurements:
+			r.measure(r.memory.UsedBytes())
 		case <-calm.C:
 			r.obs.Reason = ""
 			r.publish(nil)

@@ -219,6 +219,7 @@ func (r *replica) start(ctx context.Context, s engine.Spec) (engine.Container, e
 func (r *replica) see(c engine.Container) {
 	r.obs.ContainerID, r.obs.StartedAt, r.pid = c.ID, c.StartedAt.UTC(), c.PID
 	r.trackProcess(r.assignment().ID, r.pid)
+	r.watchMemory(c)
 	r.logs.Follow(r.assignment(), c.ID)
 	r.obs.Address = ""
 	if port := r.port(); port != 0 && c.IP != "" {
@@ -319,7 +320,9 @@ func (r *replica) exitedAs(ctx context.Context, c engine.Container) (happening, 
 	seen = seen || final && r.exitedByItself(ctx, c)
 	r.outside = !r.obs.OOM && (killed || !seen)
 	r.obs.Reason = fmt.Sprintf("exited with code %d after %s", c.ExitCode, format.Uptime(ran))
-	switch {
+	switch eviction := r.memory.Eviction(); {
+	case eviction != "":
+		r.obs.Reason, r.obs.OOM, r.obs.Symptom, r.outside = eviction, true, cluster.Symptom{Evicted: true}, false
 	case r.obs.OOM:
 		r.obs.Reason = fmt.Sprintf("ran out of memory (limit %d MiB) after %s", r.assignment().Process.MemoryBytes>>20, format.Uptime(ran))
 	case starved:

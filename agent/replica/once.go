@@ -186,6 +186,8 @@ func (r *replica) setResult(c engine.Container, stoppedAs cluster.RunStatus) {
 		o.Result, o.Reason = stoppedAs, "was stopped at its timeout of "+a.Process.Job.Timeout.String()
 	case stoppedAs == cluster.RunStopped:
 		o.Result, o.Reason = stoppedAs, "was stopped"
+	case r.memory.Eviction() != "" && c.ExitCode != 0:
+		o.Reason, o.OOM = r.memory.Eviction(), true
 	case o.OOM:
 		o.Reason = fmt.Sprintf("ran out of memory (limit %d MiB)", a.Process.MemoryBytes>>20)
 	case c.ExitCode == exitNotFound && len(a.Run.Command) > 0:

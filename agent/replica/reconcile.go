@@ -13,6 +13,7 @@ import (
 	"paas/agent/engine"
 	"paas/agent/images"
 	"paas/agent/logs"
+	"paas/agent/pressure"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/internal/wait"
@@ -56,6 +57,7 @@ type Config struct {
 	Pins    *images.Pins
 	Archive *logs.Archive
 	Logs    *logs.Collector // nil collects no logs
+	Guard   *pressure.Guard // may be nil
 	// TrackProcess receives the main process of a replica when it starts, and 0 when it ends.
 	TrackProcess func(id cluster.AllocationID, pid int)
 	Logger       *slog.Logger
@@ -66,7 +68,7 @@ func New(c Config, set *mesh.AssignmentSet) *Reconciler {
 	return newReconciler(&shared{
 		cluster: c.Cluster, life: c.Life, runtime: c.Runtime, registry: c.Registry, board: c.Board, inventory: c.Inventory,
 		save: c.Save, pins: c.Pins, archive: c.Archive, logs: c.Logs, trackProcess: c.TrackProcess, log: c.Logger,
-		probe: checkReplica, listening: listeningPorts, users: newUsers(),
+		probe: checkReplica, listening: listeningPorts, users: newUsers(), guard: c.Guard,
 		starts: make(chan struct{}, startLimit(runtime.NumCPU())),
 	}, set)
 }

@@ -13,6 +13,7 @@ import (
 	"paas/agent/engine"
 	"paas/agent/images"
 	"paas/agent/logs"
+	"paas/agent/pressure"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/internal/wait"
@@ -51,9 +52,10 @@ type shared struct {
 	// starts bounds how many containers start at once: starting is what saturates a
 	// host, and the session's heartbeats must get through.
 	starts       chan struct{}
-	users        *users       // of volumes
-	pins         *images.Pins // of images
-	inventory    *Inventory   // may be nil
+	users        *users          // of volumes
+	pins         *images.Pins    // of images
+	inventory    *Inventory      // may be nil
+	guard        *pressure.Guard // may be nil
 	watched      watchClock
 	trackProcess func(id cluster.AllocationID, pid int)
 	logs         *logs.Collector // nil: none is kept
@@ -83,6 +85,8 @@ type replica struct {
 	healthyFrom time.Time // monotonic twin of obs.HealthySince
 	healthyFor  time.Duration
 	pid         int
+	memory      *pressure.Watch // nil unless its container runs
+	use         memoryUse
 
 	served    bool      // it has passed a health check, so no restart policy ends it
 	outside   bool      // its last end was not its own doing
@@ -139,6 +143,7 @@ func (r *replica) assignment() mesh.Assignment {
 func (r *replica) run(ctx context.Context) {
 	live, cancel := context.WithCancel(ctx)
 	defer r.users.release(r.assignment().ID)
+	defer r.forgetMemory()
 	var stopping sync.WaitGroup
 	defer stopping.Wait()
 	defer cancel()
@@ -247,6 +252,7 @@ func (r *replica) account(h happening, to phase) {
 	if !running(to) {
 		r.obs.Address, r.obs.Ailing, r.pid = "", false, 0
 		r.trackProcess(r.assignment().ID, 0)
+		r.forgetMemory()
 	}
 }
 

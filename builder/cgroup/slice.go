@@ -8,10 +8,12 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+
+	"paas/internal/docker"
 )
 
 // stepSlice is the group of build steps where systemd manages control groups.
-const stepSlice = "paasbuilds.slice"
+const stepSlice = docker.BuildSlice
 
 // sliceLeaf is the slice's child for BuildKit's steps: a slice itself holds no
 // processes. The classic builder's scopes are beside it.

@@ -23,3 +23,6 @@ func HostAddress(bridge *network.Inspect) string {
 	}
 	return hostGateway
 }
+
+// BuildSlice is the cgroup of all build steps where systemd manages cgroups.
+const BuildSlice = "paasbuilds.slice"
