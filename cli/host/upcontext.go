@@ -119,7 +119,7 @@ func claimContext(s command.Settings, t *command.Target) (before string, err err
 // directory is gone has left its name to others.
 func contextNameFor(s command.Settings, f *command.ContextFile, dir, authority string) string {
 	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
-		if f.Context[name].Data == dir {
+		if sameDir(f.Context[name].Data, dir) {
 			return name
 		}
 	}
@@ -215,7 +215,7 @@ func dropContext(env func(string) string, dir string) (gone []string, current st
 		return nil, "", err
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
-		if f.Context[name].Data != dir {
+		if !sameDir(f.Context[name].Data, dir) {
 			continue
 		}
 		if err := files.Drop(name); err != nil {
@@ -268,4 +268,17 @@ func tellRunning(in *command.Invocation) {
 			in.Out.Notef("The cluster of context %s is running; to stop it: paas down%s\n", name, command.DataFlag(in, dir))
 		}
 	}
+}
+
+// sameDir reports whether two paths name one directory, also through a symbolic link whose target was just removed.
+func sameDir(a, b string) bool {
+	resolve := func(dir string) string {
+		if resolved, err := filepath.EvalSymlinks(dir); err == nil {
+			return resolved
+		} else if target, err := os.Readlink(dir); err == nil {
+			return filepath.Clean(target)
+		}
+		return dir
+	}
+	return a == b || a != "" && resolve(a) == resolve(b)
 }

@@ -331,6 +331,11 @@ func (g *Host) unpackCommit(ctx context.Context, repo, commit string, env []stri
 // pass.
 func quarantine(repo string, in hookRequest) ([]string, error) {
 	var env []string
+	resolved, _ := filepath.EvalSymlinks(repo) // git reports this path; "" contains nothing
+	contains := func(dir, path string) bool {
+		rel, err := filepath.Rel(dir, path)
+		return err == nil && filepath.IsLocal(rel)
+	}
 	for _, v := range []struct{ name, value string }{
 		{"GIT_QUARANTINE_PATH", in.Quarantine},
 		{"GIT_OBJECT_DIRECTORY", in.Objects},
@@ -343,7 +348,7 @@ func quarantine(repo string, in hookRequest) ([]string, error) {
 			if !filepath.IsAbs(path) {
 				path = filepath.Join(repo, path)
 			}
-			if rel, err := filepath.Rel(repo, path); err != nil || !filepath.IsLocal(rel) {
+			if !contains(repo, path) && !contains(resolved, path) {
 				return nil, fmt.Errorf("git hook names %s, which is outside of %s", path, repo)
 			}
 		}

@@ -3,6 +3,7 @@ package githost
 import (
 	"bytes"
 	"encoding/json"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -149,4 +150,14 @@ func FuzzQuarantine(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestQuarantineAcceptsARepositoryBehindALink(t *testing.T) {
+	repo, link := t.TempDir(), filepath.Join(t.TempDir(), "data")
+	if err := os.Symlink(repo, link); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := quarantine(link, hookRequest{Objects: repo + "/objects/incoming"}); err != nil {
+		t.Error(err)
+	}
 }
