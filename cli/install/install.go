@@ -58,13 +58,16 @@ func install(ctx context.Context, in *command.Invocation) error {
 			Because("without --join, the host would become a new cluster with that name").
 			WithHint("add --join server or --join agent, or choose another name")
 	}
+	if err := checkResetLogin(in, r, t); err != nil {
+		return err
+	}
 	t.locate(ctx, r)
 	if !t.installed() && r.Join == "" && r.Restore == nil && r.Values("domain") == nil && !r.DryRun && in.MayAsk() {
 		if err := askForDomain(ctx, in, r); err != nil {
 			return err
 		}
 	}
-	if r.Restore == nil { // a backup may be older than the saved token
+	if r.Restore == nil && !in.IsSet("reset-login") { // otherwise the saved token may not be valid
 		r.LoggedIn = loggedIn(in)
 	}
 	if err := j.admit(ctx, r, t); err != nil {

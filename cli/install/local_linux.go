@@ -12,6 +12,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"syscall"
 	"time"
 
@@ -58,7 +59,7 @@ func (l local) perform(ctx context.Context, r *service.Request, _ string) (*serv
 		Self: service.Binary{Path: exe, Version: l.in.Version, FeatureLevel: cluster.FeatureLevel, Packaged: upgrade.PackageOwned(exe)},
 		Run:  service.Run, Console: service.AskConsole, Has: hasProgram, Inspect: inspect,
 		CheckDocker: checkDocker, CheckPort: host.CheckFree, CheckJoin: api.CheckJoinAt, CheckFlags: host.CheckNodeFlags,
-		Firewall: hostfirewall.Detect, FreeBytes: freeBytes, SourceAddress: sourceAddress, Lookup: lookup,
+		Firewall: hostfirewall.Detect, FreeBytes: freeBytes, SourceAddress: sourceAddress, HasAddress: hasAddress, Lookup: lookup,
 		Restore: func(ctx context.Context, dir string, from *service.Restore) error {
 			return host.Restore(ctx, l.in, dir, from)
 		},
@@ -135,6 +136,15 @@ func sourceAddress(to string) (netip.Addr, error) {
 	}
 	defer conn.Close()
 	return conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap(), nil
+}
+
+// hasAddress is true in doubt.
+func hasAddress(ip netip.Addr) bool {
+	all, err := net.InterfaceAddrs()
+	return err != nil || ip.IsLoopback() || slices.ContainsFunc(all, func(a net.Addr) bool {
+		p, err := netip.ParsePrefix(a.String())
+		return err == nil && p.Addr() == ip
+	})
 }
 
 func lookup(ctx context.Context, name string) ([]netip.Addr, error) {

@@ -45,6 +45,8 @@ type summary struct {
 	// Context is set after a login, and Dashboard then signs a browser in once.
 	Context   string `json:"context,omitempty"`
 	Dashboard string `json:"dashboard,omitempty"`
+	// Invitation is the link with which the user of --reset-login chooses new credentials.
+	Invitation string `json:"invitation,omitempty"`
 
 	fallback string // a private address that serves Dashboard too
 }
@@ -57,6 +59,11 @@ func finish(ctx context.Context, in *command.Invocation, r *service.Request, res
 		host.WarnTwoServers(in.Out)
 	}
 	v := &verification{in: in, request: r, result: result}
+	if r.Restore == nil && !r.NoLogin {
+		if err := followAddress(ctx, v); err != nil {
+			return err
+		}
+	}
 	if e := v.run(ctx); e != nil {
 		return e.WithHint(e.Hint + "\npaas is installed and running; to finish, run this command again")
 	}
@@ -65,6 +72,11 @@ func finish(ctx context.Context, in *command.Invocation, r *service.Request, res
 		if err := login(ctx, v, &s); err != nil {
 			e := display.AsError(err)
 			return e.WithHint(strings.TrimSpace(e.Hint + "\npaas is installed and running; to log in, run this command again"))
+		}
+	}
+	if in.IsSet("reset-login") {
+		if err := resetLogin(ctx, in, &s); err != nil {
+			return err
 		}
 	}
 	return in.Print(s, func(o *display.Output) {
@@ -77,6 +89,9 @@ func finish(ctx context.Context, in *command.Invocation, r *service.Request, res
 			o.Warnf("the cluster's leader runs %s; to bring all nodes to one version: paas cluster upgrade", j.version)
 		}
 		switch {
+		case s.Invitation != "":
+			o.Done("logged in on context %s; %s can choose a new password with this link, once:", s.Context, in.String("reset-login"))
+			o.Printf("%s\n", s.Invitation)
 		case s.Context != "":
 			o.Done("logged in on context %s", s.Context)
 			o.Printf("  Apps       https://APP.%s\n  Dashboard  %s\n", s.Domain, s.Dashboard)
@@ -85,7 +100,8 @@ func finish(ctx context.Context, in *command.Invocation, r *service.Request, res
 				o.Notef("  If %s does not work yet, replace it with %s, from within the host's network.\n", s.Domain, s.fallback)
 			}
 			if r.Restore != nil {
-				printAfterRestore(o, s.Domain)
+				printNewAddress(o, s.Domain)
+				o.Next("paas events --all")
 				return
 			}
 			o.Next("paas sample hello && cd hello && paas apps create && git push paas main")
@@ -108,12 +124,8 @@ func login(ctx context.Context, v *verification, s *summary) error {
 		return err
 	}
 	address := v.address()
-	server := address
-	if !v.fromOutside() { // a host behind NAT may be unable to reach its own public address
-		server = ip
-	}
 	t := &command.Target{Name: cmp.Or(in.String("context"), strings.ReplaceAll(address, ":", "-")),
-		Server: "https://" + net.JoinHostPort(server, port), CA: n.CA, Token: cluster.Redacted(n.Token)}
+		Server: v.apiURL(), CA: n.CA, Token: cluster.Redacted(n.Token)}
 	if _, err := auth.SaveLogin(ctx, in, t); err != nil {
 		return err
 	}

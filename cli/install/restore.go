@@ -48,13 +48,12 @@ func followRestore(files command.Settings, t *command.Target) error {
 	})
 }
 
-// printAfterRestore names what is left to do once the server has another address.
-func printAfterRestore(o *display.Output, domain string) {
+// printNewAddress names what is left to do once the server has another address.
+func printNewAddress(o *display.Output, domain string) {
 	if strings.HasSuffix(domain, ".sslip.io") {
 		o.Notef("  %s names the old IP address. If that has changed: paas settings set domain=DOMAIN\n", domain)
 	} else {
 		o.Notef("  Point the DNS records of %[1]s, *.%[1]s and your custom domains to this host.\n", domain)
 	}
 	o.Notef("  In each clone of an app, run: paas git remote\n")
-	o.Next("paas events --all")
 }

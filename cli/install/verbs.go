@@ -45,6 +45,7 @@ func Verb() *command.Verb {
 			&cli.StringSliceFlag{Name: "unset", Usage: "`FLAG`: remove a flag of an earlier run; repeatable"},
 			&cli.StringSliceFlag{Name: "release-key", Usage: "`FILE`: also accept upgrades signed with this public key; repeatable"},
 			&cli.StringSliceFlag{Name: "skip-check", Usage: "`CHECK`: skip a check: dns, ports, disk or containers; repeatable"},
+			&cli.StringFlag{Name: "reset-login", Usage: "`NAME`: log in as root, and reset this user's password, 2FA and passkeys"},
 			&cli.BoolFlag{Name: "no-login", Usage: "do not log in to the host's cluster"},
 			&cli.StringFlag{Name: "context", Aliases: []string{"c"},
 				Usage: "`NAME`: context of the cluster to join, or the name for that of a new cluster"},

@@ -58,7 +58,8 @@ func (v *verification) run(ctx context.Context) (failure *cluster.Error) {
 	case e != nil && v.needsOpenPorts():
 		fail("ports", e)
 	case e != nil && !v.fromOutside():
-		v.report(display.Warning("ports", "behind NAT that can be normal; test it from your own machine: paas doctor",
+		v.report(display.Warning("ports", "if the host's address has changed: paas install --advertise IP\n"+
+			"behind NAT that can be normal; test it from your own machine: paas doctor",
 			"this host cannot reach its router at %s", v.address()))
 	case e != nil:
 		v.report(display.Warning("ports", e.Hint, "%s: %s", e.Message, e.Reason))

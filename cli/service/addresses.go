@@ -43,6 +43,24 @@ func (in *installation) advertised() netip.Addr {
 	return ip
 }
 
+// warnOfLostAddress names the repair for a node that advertises an address which the host no longer has. It changes nothing,
+// because a floating address or a VPN that is down looks the same.
+func (in *installation) warnOfLostAddress() {
+	old := in.advertised()
+	if in.node == nil || !old.IsValid() || in.request.Values("advertise") != nil || in.HasAddress(old) {
+		return
+	}
+	now, err := in.SourceAddress(netip.AddrPortFrom(old, 7443).String())
+	if err == nil && hostnet.IsPublic(old) && !hostnet.IsPublic(now) { // NAT
+		return
+	}
+	next := "IP"
+	if err == nil {
+		next = now.String()
+	}
+	in.Warnf("this node advertises %s, but the host does not have that address; if it has changed, add: --advertise %s", old, next)
+}
+
 // addPublicName adds the name by which clients reach a server to its certificate, because git verifies it. Behind NAT,
 // the server also puts the first of these names into login commands.
 func (in *installation) addPublicName() (err error) {

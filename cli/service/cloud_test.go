@@ -54,3 +54,15 @@ func TestAptIsRepeatedWhileItIsLocked(t *testing.T) {
 		})
 	}
 }
+
+func TestALostAddressIsNamedUnlessTheHostIsBehindNAT(t *testing.T) {
+	for now, want := range map[string]bool{"203.0.113.77": true, "10.0.0.5": false} {
+		m := newMachine(t)
+		m.install(withDomain)
+		m.HasAddress = func(netip.Addr) bool { return false }
+		m.SourceAddress = func(string) (netip.Addr, error) { return netip.MustParseAddr(now), nil }
+		if steps := m.install(Request{}); len(steps) > 0 || strings.Contains(m.notes.String(), "--advertise "+now) != want {
+			t.Errorf("%s: steps %v, notes:\n%s", now, steps, &m.notes)
+		}
+	}
+}

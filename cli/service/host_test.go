@@ -45,6 +45,7 @@ func newMachine(t *testing.T) *machine {
 		CheckFlags:    func(string, []Flag) error { return nil },
 		Firewall:      func(context.Context) hostfirewall.Firewall { return hostfirewall.Firewall{} },
 		FreeBytes:     func(string) (int64, error) { return 10 << 30, nil },
+		HasAddress:    func(netip.Addr) bool { return true },
 		SourceAddress: func(string) (netip.Addr, error) { return netip.MustParseAddr("203.0.113.10"), nil },
 		Lookup: func(context.Context, string) ([]netip.Addr, error) {
 			return []netip.Addr{netip.MustParseAddr("203.0.113.10")}, nil

@@ -41,6 +41,7 @@ func (h *Host) Install(ctx context.Context, r *Request) (*Result, error) {
 	if err := cmp.Or(in.checkIdentity(), in.checkRestore(), in.checkDowngrade(), in.chooseSettings()); err != nil {
 		return nil, err
 	}
+	in.warnOfLostAddress()
 	if err := cmp.Or(in.checkSnap(), in.checkDisk(), in.checkPorts(), in.checkDNS(ctx)); err != nil {
 		return nil, err
 	}

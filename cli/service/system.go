@@ -60,6 +60,8 @@ type Host struct {
 	FreeBytes func(path string) (int64, error)
 	// SourceAddress returns this host's address on the route to an IP:port.
 	SourceAddress func(to string) (netip.Addr, error)
+	// HasAddress reports whether one of this host's interfaces has an address.
+	HasAddress func(netip.Addr) bool
 	// Lookup resolves a domain name.
 	Lookup func(ctx context.Context, name string) ([]netip.Addr, error)
 	// Console asks the node in a data directory about itself, like the function AskConsole.

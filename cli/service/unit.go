@@ -22,6 +22,12 @@ func unitFor(binary string) string {
 // Installed reports whether this host has the unit of paas.
 func Installed() bool { return new(Host).exists(UnitPath) }
 
+// InstalledDataDir returns the data directory of this host's service.
+func InstalledDataDir() (string, error) {
+	text, err := new(Host).read(SettingsPath)
+	return settings(text).dataDir(), err
+}
+
 // isManaged reports whether unit was written by Install.
 func isManaged(unit string) bool { return strings.HasPrefix(unit, "# Managed by paas") }
 
