@@ -105,6 +105,7 @@ type CopyVolume struct {
 	Action string             `json:"action" enum:"restore,clone,move"`
 	Name   cluster.VolumeName `json:"name"`
 	Node   string             `json:"node,omitempty" doc:"Name or ID of the node for the copy"`
+	Disk   string             `json:"disk,omitempty" doc:"An offered directory for the copy, or default; without it, the disk of the volume"`
 	To     time.Time          `json:"to,omitzero" required:"false" doc:"Restore the last backup before this time; by default the latest"`
 	// InPlace makes the restored data replace the volume. Name is then empty, and the server names the old data.
 	InPlace bool               `json:"in_place,omitempty" doc:"Replace the volume with the restored data, and keep the old data in another volume"`

@@ -34,6 +34,8 @@ type NodeInfo struct {
 	LastHeard time.Time `json:"last_heard,omitzero"`
 	// Space is how full the node's file systems are; empty until its agent said it.
 	Space []cluster.Space `json:"space,omitempty"`
+	// Offered is the condition of Offers; empty until the node has reported it.
+	Offered []cluster.OfferStatus `json:"offered,omitempty"`
 	// Usage is set only in lists, on request.
 	Usage *NodeUsage `json:"usage,omitempty"`
 }

@@ -155,6 +155,8 @@ type ServiceMount struct {
 	// Undelivered tells why the files of a local directory are not sent. The mount is refused unless the service has
 	// its data already.
 	Undelivered string `json:"undelivered,omitempty"`
+	// Location applies when the volume is created. Review environments and clones get no existing directory.
+	Location cluster.VolumeLocation `json:"location,omitzero" required:"false"`
 }
 
 // ServiceLink is a link with a variable, or to an app outside the project.

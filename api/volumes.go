@@ -27,6 +27,8 @@ type VolumeService interface {
 type CreateVolume struct {
 	Name cluster.VolumeName `json:"name"`
 	Node string             `json:"node,omitempty"`
+	// Location puts the data into a directory that the node offers.
+	Location cluster.VolumeLocation `json:"location,omitzero" required:"false"`
 }
 
 // AttachVolume says who gets a volume, and where it is in the container. Process ""

@@ -75,6 +75,7 @@ const (
 	LevelIncrementalBackups = 6 // full backups are chunks, servers only cache the bucket, nodes send changed files
 	LevelInheritPatterns    = 6 // patterns in ReviewSettings.Inherit, and Project.Inherited
 	LevelLiveMoves          = 6 // VolumeCopy.Volumes, and nodes that can copy a volume in two passes
+	LevelOffers             = 6 // Node.Offers and VolumeLocation
 	LevelOrigins            = 6 // the state records who has set each setting, and what it refers to
 	LevelRunNumbers         = 6 // a one-off command keeps its number until its allocation is removed
 	LevelSizes              = 6 // small default reservations, measured memory, CPU limits and swap

@@ -34,6 +34,8 @@ type Node struct {
 
 	// Restart is set during a planned restart of paas on the node.
 	Restart *PlannedRestart `json:"restart,omitempty"`
+	// Offers are the directories that root on the node has offered for volumes, sorted.
+	Offers []string `json:"offers,omitempty"`
 
 	// The node's agent reports the following fields when its session begins.
 	Address       string            `json:"address"` // host:port of the port between hosts

@@ -26,6 +26,8 @@ type Volume struct {
 	Owner AppID `json:"-" cbor:"owner,omitempty"`
 	// Node has the data, or will; "" until the first replica is placed.
 	Node NodeID `json:"node,omitempty"`
+	// Location is where Node keeps the data.
+	Location VolumeLocation `json:"location,omitzero" required:"false"`
 	// Process is the type of App that it is attached to, "" if to none; Path is where its replica
 	// finds it.
 	Process   ProcessType `json:"process,omitempty"`
@@ -75,6 +77,8 @@ type Mount struct {
 	Shared bool `json:"-" cbor:"shared,omitempty"`
 	// Owner is the app of a volume that has guests. It is set only in messages to nodes.
 	Owner AppName `json:"-" cbor:"owner,omitempty"`
+	// Location is that of the volume. It is set only in messages to nodes.
+	Location VolumeLocation `json:"-" cbor:"location,omitzero"`
 }
 
 // Holds reports whether a has the volume mounted, or will.
@@ -244,9 +248,10 @@ type HeldVolume struct {
 	App  AppName    `json:"app"`
 	Name VolumeName `json:"name"`
 	// Born is Volume.Born; 0 if an older version created it.
-	Born       int64         `json:"-" cbor:"born,omitempty"`
-	DockerName string        `json:"docker_name"`
-	Content    VolumeContent `json:"content,omitempty"`
+	Born       int64          `json:"-" cbor:"born,omitempty"`
+	DockerName string         `json:"docker_name"`
+	Content    VolumeContent  `json:"content,omitempty"`
+	Location   VolumeLocation `json:"location,omitzero" required:"false"`
 	// Unseen is the latest period in which no agent ran with the volume, according to its disk. A backup from that period
 	// shows that the disk was reset to a snapshot.
 	Unseen UnseenPeriod `json:"-" cbor:"unseen,omitempty"`
@@ -326,7 +331,7 @@ func (s *State) RefOf(v *Volume) VolumeRef {
 	app, _ := radix.Get(s.apps, v.App)
 	database := app != nil && app.Service != nil
 	ref := VolumeRef{v.App, Mount{Volume: v.ID, Name: v.Name, Path: v.Path, Fresh: !v.Written, Born: v.Born(),
-		Database: database, Shared: len(v.Shared) > 0}}
+		Database: database, Shared: len(v.Shared) > 0, Location: v.Location}}
 	if v.Copy != nil && v.Copy.InPlaceOf != "" { // Docker cannot rename a volume, so it gets its final name
 		ref.Name = v.Copy.From
 	}

@@ -18,14 +18,27 @@ func Deployed(ctx context.Context, c *api.Client) (d compose.Deployed, err error
 	}
 	nodes, err := c.Nodes(ctx)
 	if cluster.KindOf(err) == cluster.KindForbidden { // this user cannot create a project either
+		d.Offers = mountedDirectories(ctx, c)
 		return d, nil
 	}
 	for _, n := range nodes {
+		d.Offers = append(d.Offers, n.Offers...)
 		if n.Server && n.FeatureLevel > 0 && (d.Level == 0 || n.FeatureLevel < d.Level) {
 			d.Level = n.FeatureLevel
 		}
 	}
 	return d, err
+}
+
+// mountedDirectories returns the existing directories that the caller's apps have as volumes.
+func mountedDirectories(ctx context.Context, c *api.Client) (all []string) {
+	volumes, _ := c.Volumes(ctx, "") // without them, a file that mounts one is refused
+	for _, v := range volumes {
+		if v.Location.Directory != "" {
+			all = append(all, v.Location.Directory)
+		}
+	}
+	return all
 }
 
 // Planner plans projects. *api.Client is one.

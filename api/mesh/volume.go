@@ -12,6 +12,8 @@ type VolumeReport struct {
 	Held []cluster.HeldVolume `cbor:"1,keyasint,omitempty"`
 	// Unknown is set if the node's engine does not respond.
 	Unknown bool `cbor:"2,keyasint,omitempty"`
+	// Offers are the directories that the node offers for volumes, sorted.
+	Offers []cluster.OfferStatus `cbor:"3,keyasint,omitempty"`
 }
 
 // VolumeRequest reads or fills a volume, whether or not a replica has it. The data travels as a tar (agent/snapshot).

@@ -19,6 +19,10 @@ func (f *finder) compareVolumes() {
 			}
 			f.recordRewrite(fmt.Sprintf("volume %s of %s", now.Copy.From, now.App), users)
 		}
+		if old == nil && now != nil && now.Location.Directory != "" && !now.Written && !f.hadVolume(now.ID) {
+			f.record(Effect{Kind: ReusesData, App: now.App, Subject: "volume " + string(now.Name)},
+				"gives %s the node's %s", now.App, now.Location.Describe())
+		}
 		if old == nil || old.Destroyed || old.Incomplete || sideOf(f.Old, old.App).temporary() {
 			continue
 		}
@@ -33,6 +37,16 @@ func (f *finder) compareVolumes() {
 			f.record(e, "gives %s the volume %s of a destroyed app", old.App, old.Name)
 		}
 	}
+}
+
+// hadVolume reports whether a volume has existed before, possibly under the former name of its app.
+func (f *finder) hadVolume(id cluster.VolumeID) bool {
+	for v := range f.Old.Volumes() {
+		if v.ID == id {
+			return true
+		}
+	}
+	return false
 }
 
 // recordRewrite records that apps find other contents in their data. The text omits them, because the caller may not see all.

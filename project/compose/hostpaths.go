@@ -32,6 +32,14 @@ func (l *loader) pathsAsVolumesHint() string {
 	return l.optionHint("replace the host's data directories with empty volumes", "--paths-as-volumes")
 }
 
+const offerHint = "\nor offer the directory as root on its node: paas nodes offer DIR"
+
+// offered reports whether a path of the host is mounted as an existing directory. A project that has replaced such paths
+// with volumes keeps those.
+func (l *loader) offered(dir string) bool {
+	return !l.PathsAsVolumes && cluster.VolumeLocation{Directory: dir}.OfferedIn(l.Deployed.Offers)
+}
+
 // mountHostPath translates the mount of a path outside the project. It never reads that path, which belongs to the
 // machine that the file was written for.
 func (s *service) mountHostPath(key string, v types.ServiceVolumeConfig) {
@@ -41,10 +49,15 @@ func (s *service) mountHostPath(key string, v types.ServiceVolumeConfig) {
 		s.refuse(key, "use a named volume for data, or leave the service out: paas plan --skip "+s.name, refusal, v.Source)
 	case looksLikeFile(source) || looksLikeFile(v.Target):
 		s.refuse(key, "copy the file into the project, and mount it by its relative path", refusal, v.Source)
+	case s.offered(source):
+		if m := s.mountWithOptions(key, source, v); m != nil {
+			m.Location.Directory = source
+		}
 	case !s.anyWrites(resolve(s.root, v.Source)):
-		s.refuse(key, "no service writes to it, so copy its files into the project, or into a named volume: paas cp --help", refusal, v.Source)
+		s.refuse(key, "no service writes to it, so copy its files into the project, or into a named volume: paas cp --help"+offerHint,
+			refusal, v.Source)
 	case !s.PathsAsVolumes:
-		s.refuse(key, "use a named volume, or "+s.pathsAsVolumesHint(), refusal, v.Source)
+		s.refuse(key, "use a named volume, or "+s.pathsAsVolumesHint()+offerHint, refusal, v.Source)
 	default:
 		s.reviewOverlap(key, v.Source)
 		if rest, inHome := strings.CutPrefix(source, "~"); inHome {

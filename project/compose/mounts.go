@@ -89,6 +89,9 @@ func (s *service) reviewFilesInVolumes() {
 			continue
 		}
 		switch key := "volumes:" + in.Path; {
+		case in.Location.Directory != "":
+			s.refuse(key, "mount the file at another path, or copy it into that directory",
+				"%s would overwrite a file in the node's %s", f.Path, in.Location.Describe())
 		case s.process.Container.MountsReadOnly(in.Path):
 			s.refuse(key, "mount the file at another path, or in a service that writes to the volume",
 				"%s cannot be written into the read-only volume %s", f.Path, in.Volume)
@@ -156,15 +159,25 @@ func (s *service) mountVolume(key, source, target string, t cluster.ProcessType)
 	var pinned struct {
 		Service string             `json:"service"`
 		Name    cluster.VolumeName `json:"name"`
+		Disk    string             `json:"disk"`
 	}
 	if !s.accept(key, cmp.Or(decode(config.Extensions["x-paas"], &pinned), cluster.ValidateMountPath(target))) {
 		return
 	}
 	source = cmp.Or(config.Name, source)
 	name := cmp.Or(pinned.Name, cluster.VolumeName(cluster.Slug(source)))
+	at := cluster.VolumeLocation{Disk: pinned.Disk}
+	if device := path.Clean(config.DriverOpts["device"]); bindsDataDirectory(config) && s.offered(device) {
+		at.Directory = device
+	}
 	switch other, taken := s.volumes[name]; {
-	case bindsDataDirectory(config) && !s.PathsAsVolumes:
-		s.refuse(key, "remove driver_opts from the volume, or "+s.pathsAsVolumesHint(), "volume %s needs access to the host", source)
+	case !s.accept(key, at.Validate()):
+		return
+	case at.Directory != "" && slices.Contains(strings.Split(config.DriverOpts["o"], ","), "ro"):
+		s.refuse(key, "remove ro from driver_opts, and add :ro to each mount", "volume %s would be writable", source)
+		return
+	case bindsDataDirectory(config) && !s.PathsAsVolumes && at.Directory == "":
+		s.refuse(key, "remove driver_opts from the volume, or "+s.pathsAsVolumesHint()+offerHint, "volume %s needs access to the host", source)
 		return
 	case len(config.DriverOpts) > 0 && !bindsDataDirectory(config) || config.Driver != "" && config.Driver != "local":
 		s.refuse(key, "remove driver and driver_opts from the volume", "volume %s needs access to the host", source)
@@ -179,7 +192,7 @@ func (s *service) mountVolume(key, source, target string, t cluster.ProcessType)
 	if pinned.Service == "" {
 		s.volumes[name] = source
 	}
-	s.out.Mounts = append(s.out.Mounts, api.ServiceMount{Volume: name, Path: target, Process: t, Owner: pinned.Service})
+	s.out.Mounts = append(s.out.Mounts, api.ServiceMount{Volume: name, Path: target, Process: t, Owner: pinned.Service, Location: at})
 }
 
 // mountPath translates the mount of a local path. A file or a read-only directory becomes files of the release, and a

@@ -13,6 +13,8 @@ type Deployed struct {
 	Apps []api.AppInfo
 	// Level is the feature level of the oldest server; 0 means that of this version.
 	Level int
+	// Offers are the directories that nodes offer for volumes.
+	Offers []string
 }
 
 func (d Deployed) level() int { return cmp.Or(d.Level, cluster.FeatureLevel) }

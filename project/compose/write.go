@@ -200,7 +200,11 @@ func (x *writer) network(s api.ProjectService, m *mapping) {
 func (x *writer) volume(m api.ServiceMount) string {
 	name := m.Owner + "." + string(m.Volume)
 	if !slices.ContainsFunc(x.volumes.node.Content, func(n *yaml.Node) bool { return n.Value == name }) {
-		x.volumes.put(name, newMapping().put("x-paas", newMapping().put("service", m.Owner).put("name", m.Volume)))
+		v := newMapping().put("x-paas", newMapping().put("service", m.Owner).put("name", m.Volume).set("disk", m.Location.Disk))
+		if dir := m.Location.Directory; dir != "" {
+			v.put("driver_opts", newMapping().put("type", "none").put("o", "bind").put("device", dir))
+		}
+		x.volumes.put(name, v)
 	}
 	return name + ":" + m.Path
 }

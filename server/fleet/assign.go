@@ -200,7 +200,7 @@ func (a *Assigner) mounts(x *cluster.Allocation) []cluster.Mount {
 		if v := a.state.VolumeMountedBy(x.App, m.Volume); v != nil {
 			now := a.state.RefOf(v)
 			mounts[i].Fresh, mounts[i].Born, mounts[i].Database = m.Fresh && now.Fresh, now.Born, now.Database
-			mounts[i].Shared, mounts[i].Owner = now.Shared, now.Owner
+			mounts[i].Shared, mounts[i].Owner, mounts[i].Location = now.Shared, now.Owner, now.Location
 		}
 	}
 	return mounts

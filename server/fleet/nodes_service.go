@@ -22,7 +22,9 @@ func (s *nodeService) info(n *cluster.Node) api.NodeInfo {
 	leader, led := s.Store.Leader()
 	known := *n
 	known.State = s.NodeState(n)
-	return api.NodeInfo{Node: known, Leader: led && n.ID == leader, LastHeard: s.fleet.LastHeartbeat(n.ID), Space: s.fleet.spaces.Of(n.ID)}
+	offered, _ := s.fleet.volumes.Offers(n.ID)
+	return api.NodeInfo{Node: known, Leader: led && n.ID == leader, LastHeard: s.fleet.LastHeartbeat(n.ID), Space: s.fleet.spaces.Of(n.ID),
+		Offered: offered}
 }
 
 // reserve adds what a live allocation takes of its node.

@@ -51,7 +51,7 @@ func (vr *VolumeReports) dropDestroyed(st *cluster.State, node cluster.NodeID, g
 	for _, v := range st.DestroyedOn(node) {
 		if r := vr.reports[node]; r != nil && slices.Contains(gone, v.ID) {
 			if i := st.RefOf(v).Find(r.Held); i >= 0 {
-				vr.reports[node] = &mesh.VolumeReport{Held: slices.Delete(slices.Clone(r.Held), i, i+1)}
+				vr.reports[node] = &mesh.VolumeReport{Held: slices.Delete(slices.Clone(r.Held), i, i+1), Offers: r.Offers}
 			}
 		}
 	}
@@ -74,6 +74,16 @@ func (vr *VolumeReports) Holdings(st *cluster.State) scheduler.Holdings {
 		all[id] = r.Held
 	}
 	return all
+}
+
+// Offers returns the directories that a node offers, which the caller must not modify, and whether it has reported.
+func (vr *VolumeReports) Offers(node cluster.NodeID) (all []cluster.OfferStatus, reported bool) {
+	vr.mu.Lock()
+	defer vr.mu.Unlock()
+	if r := vr.reports[node]; r != nil {
+		return r.Offers, true
+	}
+	return nil, false
 }
 
 // reportDelay is the time that a node may take to report a volume that a copy has just filled.

@@ -136,7 +136,9 @@ func exportApp(st *cluster.State, app *cluster.App, serviceOf map[cluster.AppNam
 		types = append(types, v.Process)
 	}
 	for _, m := range mounted(st, app, slices.DeleteFunc(types, func(t cluster.ProcessType) bool { return t == "" })...) {
-		s.Mounts = append(s.Mounts, api.ServiceMount{Volume: m.Volume, Path: m.Path, Process: m.Process, Owner: serviceOf[m.Owner]})
+		v, _ := st.Volume(m.Owner, m.Volume) // it is mounted
+		s.Mounts = append(s.Mounts,
+			api.ServiceMount{Volume: m.Volume, Path: m.Path, Process: m.Process, Owner: serviceOf[m.Owner], Location: v.Location})
 	}
 	return s
 }

@@ -71,10 +71,14 @@ func (p *pass) ownerOf(volume cluster.VolumeName) cluster.AppName {
 
 func (p *pass) createVolumes(s *service) error {
 	for _, m := range s.mounts {
-		if _, err := p.st.Volume(m.Owner, m.Volume); err == nil {
-			continue
+		var err error
+		at := p.locationOf(s, m)
+		if v, missing := p.st.Volume(m.Owner, m.Volume); missing == nil {
+			err = p.checkLocation(s, v, at)
+		} else {
+			err = p.do(command.CreateVolume{By: p.by, App: m.Owner, Name: m.Volume, Node: p.nodeForLocation(s, at), Location: at})
 		}
-		if err := p.do(command.CreateVolume{By: p.by, App: m.Owner, Name: m.Volume}); err != nil {
+		if err != nil {
 			return err
 		}
 	}
@@ -223,11 +227,14 @@ func (p *pass) releasing(s *service, m mount) (found *service) {
 	return found
 }
 
-// restoredFrom returns the app from whose backup a clone fills the volume of m, or "".
-func (p *pass) restoredFrom(m mount) cluster.AppName {
+// restoredFrom describes the existing directory or the backup that the volume of m starts with, or returns "".
+func (p *pass) restoredFrom(m mount) string {
+	if v, err := p.st.Volume(m.Owner, m.Volume); err == nil && v.Location.Directory != "" {
+		return "with the files of the node's " + v.Location.Describe()
+	}
 	for _, s := range p.services {
 		if s.plan.App == m.Owner && slices.Contains(s.Restored, m.Volume) {
-			return s.Original.Name
+			return releaseplan.RestoredFrom(s.Original.Name)
 		}
 	}
 	return ""

@@ -22,9 +22,10 @@ import (
 
 // StubDisk holds the volumes of a StubAgent.
 type StubDisk struct {
-	mu    sync.Mutex
-	Held  []cluster.HeldVolume // guarded by mu, as is the rest
-	files map[cluster.VolumeID]string
+	mu     sync.Mutex
+	Held   []cluster.HeldVolume // guarded by mu, as is the rest
+	files  map[cluster.VolumeID]string
+	offers []cluster.OfferStatus
 	// Hang lets the next write into a volume hang after its first part, and Full lets all fail.
 	Hang, Full bool
 	// Slow keeps the first pass of a move from ending.
@@ -46,8 +47,13 @@ func (d *StubDisk) With(f func()) {
 
 // Heartbeat reports the volumes on the disk.
 func (d *StubDisk) Heartbeat() (says mesh.Heartbeat) {
-	d.With(func() { says.Volumes = &mesh.VolumeReport{Held: slices.Clone(d.Held)} })
+	d.With(func() { says.Volumes = &mesh.VolumeReport{Held: slices.Clone(d.Held), Offers: d.offers} })
 	return says
+}
+
+// Offer makes dir the node's only offer.
+func (d *StubDisk) Offer(dir string) {
+	d.With(func() { d.offers = []cluster.OfferStatus{{Path: dir}} })
 }
 
 // Create makes a fresh volume. Call it inside With.

@@ -43,8 +43,12 @@ configs:
 // Translate loads a valid Compose file. The project's default name is shop.
 func (h *Host) Translate(text string) api.Project {
 	h.T.Helper()
+	var deployed compose.Deployed
+	for n := range h.Server.Store.State().Nodes() {
+		deployed.Offers = append(deployed.Offers, n.Offers...)
+	}
 	r, err := compose.Load(h.T.Context(), compose.Options{Dir: h.T.TempDir(), Content: []byte(text), DefaultName: "shop",
-		Lookup: func(string) (string, bool) { return "", false }})
+		Lookup: func(string) (string, bool) { return "", false }, Deployed: deployed})
 	if err != nil || len(r.Refusals) > 0 {
 		h.T.Fatalf("%v, %+v\n%s", err, r, text)
 	}

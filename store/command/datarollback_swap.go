@@ -33,7 +33,7 @@ func checkSwap(d *cluster.Draft, r *cluster.DataRollback, swap cluster.DataSwap)
 		return nil, nil, notRolledBack().Because("volume %s is not on the node that runs %s now", source.Name, owner.Name).
 			WithHint("upgrade all servers, then try again")
 	}
-	err = cmp.Or(checkCopySource(s, old), owner.NoUpgrade("nothing was rolled back"))
+	err = cmp.Or(checkCopySource(s, old), owner.NoUpgrade("nothing was rolled back"), old.NoDirectory("nothing was rolled back"))
 	for _, a := range old.Attachments() {
 		if user := s.LookupApp(old.AppOf(a)); user != nil && !isSubjectOf(r, user) {
 			err = cmp.Or(err, noActiveDeployment(d, user.Name))

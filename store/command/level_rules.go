@@ -130,6 +130,12 @@ var levelRules = []levelRule{
 	// Level 6
 	needs(cluster.LevelInheritPatterns, func(c SetReviews) bool { return c.inheritsByPattern() }),
 	needs(cluster.LevelLiveMoves, func(c BeginCopy) bool { return c.Copy.IsLiveMove() || c.Copy.Part != 0 }),
+	needs(cluster.LevelOffers, func(c AdoptVolume) bool { return c.Held.Location.Path() != "" }),
+	needs(cluster.LevelOffers, func(c BeginCopy) bool { return c.Disk != "" }),
+	needs(cluster.LevelOffers, func(c BeginMove) bool { return c.Location.Path() != "" }),
+	needs(cluster.LevelOffers, func(c BeginVolume) bool { return c.Location.Path() != "" }),
+	needs(cluster.LevelOffers, func(c CreateVolume) bool { return c.Location.Path() != "" }),
+	needs(cluster.LevelOffers, func(c DestroyOrphan) bool { return c.Held.Location.Path() != "" }),
 	needs(cluster.LevelOrigins, func(c AcceptVolumeLoss) bool { return c.AnyNode }),
 	needs(cluster.LevelOrigins, func(c BeginDataRollback) bool {
 		return len(c.Runs) > 0 || slices.ContainsFunc(c.Points, func(p cluster.DataPoint) bool { return p.Files != "" })

@@ -18,7 +18,7 @@ type RegisterNode struct {
 
 func (c RegisterNode) apply(d *cluster.Draft) (Outcome, error) {
 	n := c.Node
-	n.Restart = nil
+	n.Restart, n.Offers = nil, nil
 	if err := n.Validate(); err != nil {
 		return Outcome{}, err
 	}
@@ -37,7 +37,7 @@ func (c RegisterNode) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, nil
 	}
 	n.CreatedAt, n.State, n.StateAt, n.Restart = known.CreatedAt, known.State, known.StateAt, known.Restart
-	n.Cordoned, n.Draining, n.OperatorLabels = known.Cordoned, known.Draining, known.OperatorLabels
+	n.Cordoned, n.Draining, n.OperatorLabels, n.Offers = known.Cordoned, known.Draining, known.OperatorLabels, known.Offers
 	if cluster.SameReport(&n, known) { // the other fields are equal already
 		return Outcome{}, errUnchanged
 	}

@@ -61,6 +61,9 @@ func (p permission) needArchive(id cluster.ArchiveID) error {
 }
 
 func (c CreateVolume) authorize(p permission) error {
+	if err := p.needDeveloper(""); err != nil && c.Location.Directory != "" { // as for a leftover, no app owns the data
+		return refusedAs(err, "an existing directory of a node belongs to no app")
+	}
 	return p.needNamedVolume(cluster.RoleDeveloper, c.App, c.Name)
 }
 

@@ -167,6 +167,7 @@ const (
 	typeRecordProblem
 	typeResolveFailures
 	typeResolveProblem
+	typeSetOffers
 	typesEnd // keep last
 )
 
@@ -277,6 +278,7 @@ var registry = [typesEnd]struct {
 	typeCountLoss:         {CountLoss{}, 4, platformOnly},
 	typeBeginCopy:         {BeginCopy{}, 4, byContent},
 	typeAttemptCopy:       {AttemptCopy{}, 4, platformOnly},
+	typeSetOffers:         {SetOffers{}, 6, platformOnly},
 	typeAdvanceMove:       {AdvanceMove{}, 6, platformOnly},
 	typeFinishCopy:        {FinishCopy{}, 4, platformOnly},
 	typeEndCopy:           {EndCopy{}, 4, byContent},

@@ -23,6 +23,15 @@ var addedSinceFormat4 = map[string]string{
 	"command.NoteRehearsal.DamagedPacks": "packs exist from level 6 on",
 	"cluster.BackupSettings.former":      "it is set from level 6 on",
 
+	"cluster.Node.offers":           "its command needs level 6",
+	"cluster.Volume.location":       "its command needs level 6",
+	"cluster.HeldVolume.location":   "its command needs level 6",
+	"command.CreateVolume.Location": "its command needs level 6",
+	"command.BeginVolume.Location":  "its command needs level 6",
+	"command.BeginMove.Location":    "its command needs level 6",
+	"command.BeginCopy.Disk":        "its command needs level 6",
+	"cluster.Mount.location":        "it is only sent to nodes",
+
 	"cluster.Observation.symptom": "Downgrade removes it",
 	"cluster.Failure.symptom":     "it comes from a stored observation",
 	"cluster.Event.args":          "it is set from level 6 on",

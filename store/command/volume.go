@@ -14,6 +14,8 @@ type CreateVolume struct {
 	App  cluster.AppName
 	Name cluster.VolumeName
 	Node cluster.NodeID
+	// Location must be offered by Node, or by exactly one node if that is "".
+	Location cluster.VolumeLocation `cbor:",omitzero"`
 }
 
 func (c CreateVolume) apply(d *cluster.Draft) (Outcome, error) {
@@ -43,7 +45,14 @@ func (c CreateVolume) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	d.PutVolume(cluster.Volume{ID: nextVolumeID(d), App: c.App, Name: c.Name, Node: c.Node, Owner: s.LookupApp(c.App).ID,
 		CreatedAt: c.At, CreatedBy: c.Actor})
-	c.event(d, cluster.Event{Action: "volume.created", App: c.App, Target: string(c.Name), Text: fmt.Sprintf("volume %s created", c.Name)})
+	if err := locate(d, c.App, c.Name, c.Location); err != nil {
+		return Outcome{}, err
+	}
+	text := fmt.Sprintf("volume %s created", c.Name)
+	if c.Location.Path() != "" {
+		text += " with " + c.Location.Describe()
+	}
+	c.event(d, cluster.Event{Action: "volume.created", App: c.App, Target: string(c.Name), Text: text})
 	return Outcome{}, nil
 }
 

@@ -105,7 +105,7 @@ func (c AttachVolume) check(s *cluster.State, app *cluster.App, v *cluster.Volum
 		return refused.Because("a copy into it is in progress or was interrupted").
 			WithFix("wait, or destroy it", "paas volumes destroy %s -a %s", v.Name, c.App)
 	}
-	if err := c.checkSharing(s, app, v); err != nil {
+	if err := cmp.Or(checkMayMount(s, app, v), c.checkSharing(s, app, v)); err != nil {
 		return err
 	}
 	anyType := c.Share && app.Project != nil // the next release of a service may have another type

@@ -30,6 +30,8 @@ type BeginVolume struct {
 	App  cluster.AppName
 	Name cluster.VolumeName
 	Node cluster.NodeID
+	// Location can only be a disk.
+	Location cluster.VolumeLocation `cbor:",omitzero"`
 }
 
 func (c BeginVolume) apply(d *cluster.Draft) (Outcome, error) {
@@ -38,6 +40,7 @@ func (c BeginVolume) apply(d *cluster.Draft) (Outcome, error) {
 			Because("app %s already has a volume %s, and a copy never overwrites data", c.App, c.Name).
 			WithFix("choose another name, or destroy that volume", "paas volumes destroy %s -a %s", c.Name, c.App)
 	}
+	c.Location.Directory = ""
 	if _, err := CreateVolume(c).apply(d); err != nil {
 		return Outcome{}, err
 	}
@@ -52,10 +55,11 @@ type BeginMove struct {
 	App      cluster.AppName
 	Name, To cluster.VolumeName
 	Node     cluster.NodeID
+	Location cluster.VolumeLocation `cbor:",omitzero"`
 }
 
 func (c BeginMove) apply(d *cluster.Draft) (Outcome, error) {
-	return c.begin(d, BeginVolume{By: c.By, App: c.App, Name: c.To, Node: c.Node}.apply)
+	return c.begin(d, BeginVolume{By: c.By, App: c.App, Name: c.To, Node: c.Node, Location: c.Location}.apply)
 }
 
 // begin applies c, and calls prepare in place of the creation of the target.
@@ -134,6 +138,8 @@ type BeginCopy struct {
 	Service *CreateService
 
 	Uploaded cluster.VolumeID `cbor:",omitempty"`
+	// Disk is for the copy of Copy.From, as cluster.State.DiskForCopy takes it.
+	Disk string `cbor:",omitempty"`
 }
 
 func (c BeginCopy) apply(d *cluster.Draft) (Outcome, error) {
@@ -167,6 +173,11 @@ func (c BeginCopy) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if _, err := begin.apply(d); err != nil {
 		return Outcome{}, err
+	}
+	if original, _ := d.State().Volume(c.App, c.Copy.From); c.Uploaded == "" {
+		if err := locateCopy(d, c, original); err != nil {
+			return Outcome{}, err
+		}
 	}
 	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.Copy = &c.Copy })
 	c.recordStart(d)

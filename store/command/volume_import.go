@@ -26,7 +26,9 @@ func (c beginImport) apply(d *cluster.Draft) (Outcome, error) {
 	if target == nil || target.Destroyed || !target.Incomplete || target.Copy != nil || target.Attached() || target.Name != c.Name {
 		return Outcome{}, volumeChanged(c.App, c.Uploaded)
 	}
-	if err := cmp.Or(app.NoService("nothing was imported"), checkCopySource(d.State(), old), noActiveDeployment(d, c.App)); err != nil {
+	const refusal = "nothing was imported"
+	err = cmp.Or(app.NoService(refusal), old.NoDirectory(refusal), checkCopySource(d.State(), old), noActiveDeployment(d, c.App))
+	if err != nil {
 		return Outcome{}, err
 	}
 	return BeginMove{By: c.By, App: c.App, Name: old.Name, To: c.Name}.begin(d, func(d *cluster.Draft) (Outcome, error) {

@@ -30,11 +30,15 @@ func (c BeginCopy) beginLiveMove(d *cluster.Draft) error {
 		if err := cmp.Or(checkCopySource(d.State(), source), checkNotMoving(d.State(), source), app.NoUpgrade(notMoved)); err != nil {
 			return err
 		}
-		name, part := c.Name, c.Copy
+		name, part, disk := c.Name, c.Copy, c.Disk
 		if i > 0 {
-			name = d.State().KeptName(&app, source.Name)
+			name, disk = d.State().KeptName(&app, source.Name), ""
 		}
-		if _, err := (BeginVolume{By: c.By, App: app.Name, Name: name, Node: c.Node}).apply(d); err != nil {
+		if err := source.NoDirectory(notMoved); err != nil && disk == "" {
+			return err
+		}
+		at := cluster.VolumeLocation{Disk: d.State().DiskForCopy(source, c.Node, disk)}
+		if _, err := (BeginVolume{By: c.By, App: app.Name, Name: name, Node: c.Node, Location: at}).apply(d); err != nil {
 			return err
 		}
 		part.From, part.Source, part.Part = source.Name, source.ID, i

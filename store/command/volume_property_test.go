@@ -29,6 +29,12 @@ func (g *commands) drawVolume() Command {
 			Volumes: []cluster.VolumeID{cluster.VolumeID(g.id("vol")), cluster.VolumeID(g.id("vol"))}}
 	case 7, 8, 9:
 		return g.drawVolumeRecovery(app, name)
+	case 10:
+		if rapid.Bool().Draw(g.t, "offer") {
+			return SetOffers{By: g.by(), Node: g.node(), Offers: pick(g.t, "offers", nil, []string{"/mnt/big"})}
+		}
+		return CreateVolume{By: g.by(), App: app, Name: name,
+			Location: pick(g.t, "location", cluster.VolumeLocation{Disk: "/mnt/big"}, cluster.VolumeLocation{Directory: "/mnt/big/a"})}
 	case 14:
 		return JoinProject{By: g.by(), App: app, Member: cluster.ProjectMember{Name: "shop", Service: "any"}, Secrets: g.config()}
 	case 15:

@@ -82,7 +82,7 @@ func dropHolders(d *cluster.Draft, v *cluster.Volume) {
 
 // recordOf returns a record that identifies a node's volume.
 func recordOf(b By, s *cluster.State, node cluster.NodeID, h cluster.HeldVolume) (cluster.Volume, *cluster.Node, error) {
-	v := cluster.Volume{ID: h.ID, Name: h.Name, Node: node, CreatedAt: b.At, CreatedBy: b.Actor, Written: true}
+	v := cluster.Volume{ID: h.ID, Name: h.Name, Node: node, Location: h.Location, CreatedAt: b.At, CreatedBy: b.Actor, Written: true}
 	if h.Born != 0 {
 		v.CreatedAt = time.Unix(0, h.Born).UTC()
 	}

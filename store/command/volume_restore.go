@@ -27,7 +27,7 @@ func (c beginInPlace) apply(d *cluster.Draft) (Outcome, error) {
 	if old == nil || old.Destroyed || old.Incomplete || old.Name != c.Copy.From || c.Service != nil || c.Copy.Kind == cluster.CopyMove {
 		return Outcome{}, volumeChanged(c.App, c.Copy.InPlaceOf)
 	}
-	err = cmp.Or(checkCopySource(d.State(), old), app.NoUpgrade(notRestored), noActiveDeployment(d, c.App))
+	err = cmp.Or(old.NoDirectory(notRestored), checkCopySource(d.State(), old), app.NoUpgrade(notRestored), noActiveDeployment(d, c.App))
 	if source := d.State().VolumeByID(c.App, c.Copy.Source); err == nil && c.Copy.Source != "" && source != nil {
 		err = checkCopySource(d.State(), source)
 	}

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -63,5 +64,33 @@ func (m *model) moveToNextNode(v *cluster.Volume, entries int) error {
 		}
 		m.programs.With(func() { m.programs.Log[now.ID] = slices.Clone(m.programs.Log[source.ID]) }) // no backup may have those yet
 	}
+	return nil
+}
+
+// moveToOtherDisk moves a volume between the default disk and an offered one. The leader changes after n/2 entries.
+func (m *model) moveToOtherDisk(app cluster.AppName, n int) error {
+	v, err := m.mounted(app)
+	if err != nil {
+		return err
+	}
+	in := api.CopyVolume{Action: api.CopyMove, Name: cluster.VolumeName(fmt.Sprint("moved-", m.next())), Disk: "/mnt/big"}
+	if m.diskOf(v).Offer(in.Disk); v.Location.Disk != "" {
+		in.Disk = cluster.DefaultDisk
+	}
+	servertest.PassTime(5 * time.Second)
+	m.ask(v.App, "volume")
+	client, result := m.client(), make(chan error, 1)
+	move := func() { result <- servertest.ErrorOf(client.CopyVolume(m.ctx(), v.App, v.Name, in, nil)) }
+	if err := m.interrupt(n/2, func() error { go move(); return nil }, func() bool {
+		target, err := m.state().Volume(v.App, in.Name)
+		return len(result) > 0 && (err != nil || target.Copy == nil)
+	}); err != nil {
+		return err
+	}
+	now, err := m.state().Volume(v.App, v.Name)
+	if err != nil || now.Location == v.Location || m.diskOf(now).Read(now.ID) != m.diskOf(v).Read(v.ID) {
+		return fmt.Errorf("volume %s has not changed its disk with its data; the move returns %v", v.Name, <-result)
+	}
+	m.programs.With(func() { m.programs.Log[now.ID] = slices.Clone(m.programs.Log[v.ID]) })
 	return nil
 }

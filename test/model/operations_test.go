@@ -100,6 +100,7 @@ func dataOperations() map[string]modelOperation {
 		"restore a volume and attach it": {1, (*model).restoreAndAttach, guarded},
 		"restore a volume in place":      {1, (*model).restoreInPlace, guarded},
 		"import a volume":                {1, (*model).importVolume, guarded},
+		"move to another disk":           {1, (*model).moveToOtherDisk, byNobody},
 		"move two volumes":               {1, (*model).moveTwoVolumes, byNobody},
 		"download a volume":              {1, (*model).download, 0},
 		"attach an old volume":           {1, (*model).attachOld, 0},

@@ -87,6 +87,8 @@ func appScenarios() map[string]string {
 
 func dataScenarios() map[string]string {
 	return map[string]string{
+		"a volume keeps its data on another disk": `
+			move to another disk @blog 6; deploy; roll back; move to another disk; deploy @shop/web; move to another disk; roll back; apply`,
 		"all variables stay on one database": `
 			link @staging 4; copy the URL; refer to the database @ 1; deploy; set a variable; roll back only the code @ 1;
 			restore a database and link it; roll back @ 1; rotate; roll back;

@@ -15,6 +15,7 @@ type volumesPage struct {
 	Volumes []api.VolumeInfo
 	// Attachable are the volumes that are detached, or can be shared with another process type.
 	Attachable []cluster.VolumeName
+	Disks      []disk
 }
 
 func showVolumes(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -26,7 +27,7 @@ func showVolumes(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &volumesPage{App: a, Volumes: all}
+	p := &volumesPage{App: a, Volumes: all, Disks: offeredDisks(ctx, v)}
 	var attached []cluster.VolumeName
 	for _, volume := range all {
 		shareable := a.Release != nil && len(a.Release.Processes) > len(volume.Attachments())
@@ -51,9 +52,12 @@ func addVolume(ctx context.Context, v *web.Visit) (string, error) {
 	if err := cmp.Or(cluster.ValidateMountPath(f.Text("path")), cluster.ProcessType(cmp.Or(f.Text("process"), "web")).Validate()); err != nil {
 		return "", err
 	}
-	// The volume may remain from an interrupted attempt.
-	if _, err := v.API.CreateVolume(ctx, app, api.CreateVolume{Name: name}); err != nil && cluster.KindOf(err) != cluster.KindConflict {
-		return "", err
+	node, at := readLocation(v)
+	if _, err := v.API.CreateVolume(ctx, app, api.CreateVolume{Name: name, Node: node, Location: at}); err != nil {
+		// The volume may remain from an interrupted attempt.
+		if left, missing := v.API.Volume(ctx, app, name); cluster.KindOf(err) != cluster.KindConflict || missing != nil || left.Location != at {
+			return "", err
+		}
 	}
 	return attachVolume(ctx, v)
 }
@@ -101,9 +105,13 @@ func askDestroyVolume(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	name, at := v.Request.PathValue("volume"), "/apps/"+string(a.Name)+"/volumes"
+	text := "Its data is permanently deleted. This cannot be undone."
+	if volume, err := v.API.Volume(ctx, a.Name, cluster.VolumeName(name)); err == nil && volume.Location.Directory != "" {
+		text = "The files in " + volume.Location.Directory + " are kept."
+	}
 	return web.Confirm(v.AppView(a, "", "Volumes", "/volumes"),
 		&web.Confirmation{Question: "Delete volume " + name + "?",
-			Text:   []string{"Its data is permanently deleted. This cannot be undone."},
+			Text:   []string{text},
 			Action: at + "/" + name + "/destroy", Name: name, Button: "Delete", Keep: "Cancel", Back: at, Risky: true},
 		fmt.Sprintf("paas volumes destroy %s -a %s", name, a.Name)), nil
 }

@@ -135,7 +135,8 @@ func (s *Service) AdoptVolume(ctx context.Context, id cluster.VolumeID, in api.A
 	}
 	st := s.plane.Store.State()
 	c := command.AdoptVolume{By: s.plane.By(ctx), App: in.App, Name: cmp.Or(in.Name, v.Held.DefaultName()), Node: v.node.ID}
-	c.Held = cluster.HeldVolume{ID: s.nextID(st), App: c.App, Name: c.Name, Born: c.At.UnixNano(), DockerName: v.Held.DockerName}
+	c.Held = cluster.HeldVolume{ID: s.nextID(st), App: c.App, Name: c.Name, Born: c.At.UnixNano(), DockerName: v.Held.DockerName,
+		Location: v.Held.Location}
 	if _, err := st.Volume(c.App, c.Name); err == nil {
 		return nil, cluster.Conflict("volume_exists", "volume %s was not adopted", id).Because("app %s already has a volume %s", c.App, c.Name).
 			WithFix("choose another name", "paas volumes adopt %s NAME -a %s", id, c.App)

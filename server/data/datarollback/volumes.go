@@ -66,6 +66,8 @@ func (p *plan) planVolumes(ctx context.Context, in api.DataRollback) error {
 		entry := api.VolumeRollback{Name: api.VolumeLabel(p.app.Name, v.App, v.Name)}
 		point, recorded := points[v.ID]
 		switch {
+		case v.Location.Directory != "":
+			entry.Stays = "it is an existing directory, which paas never replaces"
 		case !recorded && p.change.SwapsData:
 			entry.Stays = fmt.Sprintf("%s did not roll it back", p.change.Release)
 		case !recorded:

@@ -39,6 +39,7 @@ func Loop(p *control.Plane) control.Loop {
 }
 
 // unscheduled returns the volumes whose backups are to be turned on. Databases get theirs when they are created.
+// An existing directory may be a whole share, so only a user turns its backups on.
 func unscheduled(st *cluster.State) (all []*cluster.Volume) {
 	if !HasBucket(st) || st.Settings().FeatureLevel < cluster.LevelBackupDefaults {
 		return nil
@@ -58,7 +59,7 @@ func unscheduled(st *cluster.State) (all []*cluster.Volume) {
 		}
 	}
 	for v := range st.Volumes() {
-		if app := DependentApp(st, v); app != nil && app.Service == nil && !decided[name{v.App, v.Name}] {
+		if app := DependentApp(st, v); app != nil && app.Service == nil && v.Location.Directory == "" && !decided[name{v.App, v.Name}] {
 			all = append(all, v)
 		}
 	}

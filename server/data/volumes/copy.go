@@ -37,7 +37,8 @@ func (m *Manager) planCopy(
 	ctx context.Context, r *control.Report, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume,
 ) (begin command.BeginCopy, backup *backups.Restoration, err error) {
 	st := m.Store.State()
-	begin = command.BeginCopy{By: m.By(ctx), App: app, Name: in.Name, Copy: cluster.VolumeCopy{Kind: cluster.CopyKind(in.Action), From: name}}
+	begin = command.BeginCopy{By: m.By(ctx), App: app, Name: in.Name, Disk: in.Disk,
+		Copy: cluster.VolumeCopy{Kind: cluster.CopyKind(in.Action), From: name}}
 	if err := m.Authorize(begin); err != nil {
 		return begin, nil, err
 	}

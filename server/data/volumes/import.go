@@ -82,7 +82,7 @@ func (s volumeFiles) planImport(
 		return nil, begin, err
 	}
 	swap := command.BeginCopy{Copy: cluster.VolumeCopy{Kind: cluster.CopyImport}}
-	if err := cmp.Or(command.CheckLevel(st, swap), notBeingReplaced(st, old, notImported)); err != nil {
+	if err := cmp.Or(command.CheckLevel(st, swap), old.NoDirectory(notImported), notBeingReplaced(st, old, notImported)); err != nil {
 		return nil, begin, err
 	}
 	begin = command.BeginVolume{By: s.By(ctx), App: name, Name: st.KeptName(app, volume), Node: old.Node}
@@ -92,6 +92,7 @@ func (s volumeFiles) planImport(
 			return nil, begin, err
 		}
 	}
+	begin.Location.Disk = st.DiskForCopy(old, begin.Node, "")
 	return old, begin, s.nodeHasFiles(st, begin.Node, notImported)
 }
 

@@ -11,8 +11,8 @@ import (
 	"paas/store/command"
 )
 
-// keepVolumes reattaches the volumes that nodes have found, rolls back abandoned copies, and replaces the lost volumes of
-// review apps, until ctx ends.
+// keepVolumes reattaches the volumes that nodes have found, records their offers, rolls back abandoned copies, and
+// replaces the lost volumes of review apps, until ctx ends.
 func (m *Manager) keepVolumes(ctx context.Context) error {
 	began := time.Now()
 	m.Repeat(ctx, time.Second, "", "failed to update volume records", func(ctx context.Context) (err error) {
@@ -28,7 +28,7 @@ func (m *Manager) keepVolumes(ctx context.Context) error {
 				err = errors.Join(err, rollBackCopy(ctx, m.Plane, v))
 			}
 		}
-		return errors.Join(err, m.renewTemporary(ctx, m.Store.State(), began))
+		return errors.Join(err, m.recordOffers(ctx, st), m.renewTemporary(ctx, m.Store.State(), began))
 	})
 	return nil
 }

@@ -27,7 +27,7 @@ func (m *Manager) planMove(ctx context.Context, st *cluster.State, begin *comman
 	if !slices.ContainsFunc(all, func(v *cluster.Volume) bool { return v.Written }) {
 		return fmt.Errorf("volume %s has no data yet", source.Name)
 	}
-	err := roomForMove(st, begin.Node, all...)
+	err := checkDestination(st, begin, all)
 	for _, v := range all {
 		err = cmp.Or(err, m.CheckConnected(st, begin.Node, v))
 	}
@@ -66,7 +66,7 @@ func (m *Manager) moveVolumes(ctx context.Context, r *control.Report, id cluster
 // transferAll copies the volumes of a move while they are in use, stops their replicas, and copies the rest.
 func (m *Manager) transferAll(ctx context.Context, r *control.Report, first *cluster.Volume) error {
 	st := m.Store.State()
-	r.Step("Copying %s to %s", cluster.VolumeList(first.Copy.Volumes), control.NodeName(st, first.Node))
+	r.Step("Copying %s to %s", cluster.VolumeList(first.Copy.Volumes), placeOf(st, first))
 	var total int64
 	for _, target := range st.CopyTargets(first.Copy.ID) {
 		total += m.VolumeBytes(ctx, st.VolumeByID(target.App, target.Copy.Source))
@@ -148,7 +148,7 @@ func (m *Manager) stopForMove(ctx context.Context, r *control.Report, first *clu
 
 // movedText describes the result of a move. The records of the targets are from before its end.
 func movedText(st *cluster.State, targets ...*cluster.Volume) string {
-	c, node := targets[0].Copy, control.NodeName(st, targets[0].Node)
+	c, node := targets[0].Copy, placeOf(st, targets[0])
 	kept := cluster.VolumeList(cluster.VolumeNames(targets))
 	if len(targets) == 1 {
 		return fmt.Sprintf("volume %s is now on %s; its old data is kept in %s", c.From, node, kept)

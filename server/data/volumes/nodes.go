@@ -38,6 +38,9 @@ func nodeForCopy(st *cluster.State, v *cluster.Volume, in api.CopyVolume) (node 
 			return "", err
 		}
 	}
+	if in.Disk != "" && node == "" && v != nil {
+		node = v.Node
+	}
 	if node != "" || in.Action == api.CopyMove {
 		return node, nil
 	}

@@ -75,12 +75,12 @@ func (m *Manager) planInPlace(
 		return begin, cluster.Conflict("service", backups.NotRestored).Because("database %s does not run on volume %s", name, volume).
 			WithDetails("", "paas databases info %s", name)
 	}
-	begin = command.BeginCopy{App: name, Name: st.KeptName(app, volume),
+	begin = command.BeginCopy{App: name, Name: st.KeptName(app, volume), Disk: in.Disk,
 		Copy: cluster.VolumeCopy{Kind: cluster.CopyRestore, From: volume, InPlaceOf: old.ID}}
 	if in.Empty {
 		begin.Copy.Kind, err = cluster.CopyEmpty, checkResettable(app)
 	}
-	if err := cmp.Or(err, command.CheckLevel(st, begin)); err != nil {
+	if err := cmp.Or(err, old.NoDirectory(backups.NotRestored), command.CheckLevel(st, begin)); err != nil {
 		return begin, err
 	}
 	if begin.Node, err = m.nodeInPlace(st, app, old, in.Node); err != nil {

@@ -214,9 +214,10 @@ func (m *Manager) fillReplacement(
 	if err != nil {
 		return err
 	}
-	var begin command.Command = command.BeginVolume{By: control.Platform(), App: app.Name, Name: name, Node: node}
+	at := cluster.VolumeLocation{Disk: st.DiskForCopy(lost, node, "")}
+	var begin command.Command = command.BeginVolume{By: control.Platform(), App: app.Name, Name: name, Node: node, Location: at}
 	if m.nodes.Connected(lost.Node) { // the host is there without its data, and its replica has to stop
-		begin = command.BeginMove{By: control.Platform(), App: app.Name, Name: lost.Name, To: name, Node: node}
+		begin = command.BeginMove{By: control.Platform(), App: app.Name, Name: lost.Name, To: name, Node: node, Location: at}
 	}
 	if _, err := m.Store.Propose(ctx, begin); err != nil {
 		return err

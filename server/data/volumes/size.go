@@ -26,13 +26,24 @@ func (m *Manager) checkSpace(ctx context.Context, st *cluster.State, begin *comm
 	if len(c.Volumes) > 0 {
 		need.For = cluster.VolumeList(c.Volumes)
 	}
+	original, _ := st.Volume(begin.App, c.From) // nil if a destroyed volume is restored
+	first := st.DiskForCopy(original, begin.Node, begin.Disk)
+	byDisk := map[string]int64{first: 0}
 	if c.Archive != "" {
-		need.DiskBytes, refusal = m.RestoredBytes(ctx, c.Archive, c.Moment), backups.NotRestored
+		byDisk[first], refusal = m.RestoredBytes(ctx, c.Archive, c.Moment), backups.NotRestored
 	}
-	for _, v := range sources {
+	for i, v := range sources {
 		size, _ := m.listedBytes(ctx, v) // a part of the files is a lower bound too
-		need.DiskBytes += size
+		if i == 0 {
+			byDisk[first] += size
+		} else {
+			byDisk[st.DiskForCopy(v, begin.Node, "")] += size
+		}
 	}
+	if err := m.checkOffers(st, begin.Node, byDisk, refusal); err != nil {
+		return err
+	}
+	need.DiskBytes = byDisk[""]
 	if _, short := scheduler.Admit(st, m.spaces, need); short != nil {
 		return short.Refuse(cluster.Conflict("volume_node", "%s", refusal))
 	}

@@ -112,7 +112,8 @@ func (s *volumeService) CreateVolume(ctx context.Context, app cluster.AppName, i
 			return nil, err
 		}
 	}
-	return s.change(ctx, app, in.Name, command.CreateVolume{By: s.By(ctx), App: app, Name: in.Name, Node: node})
+	awaitOffer(ctx, s.Plane, in.Location)
+	return s.change(ctx, app, in.Name, command.CreateVolume{By: s.By(ctx), App: app, Name: in.Name, Node: node, Location: in.Location})
 }
 
 // change proposes c and returns the volume after it.

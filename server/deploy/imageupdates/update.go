@@ -158,7 +158,9 @@ func (m *Manager) backUp(ctx context.Context, r *control.Report, id cluster.AppI
 		if err != nil {
 			return err
 		}
-		left := slices.DeleteFunc(volumesOf(m.Store.State(), app), func(v *cluster.Volume) bool { return saved[v.ID] })
+		left := slices.DeleteFunc(volumesOf(m.Store.State(), app), func(v *cluster.Volume) bool {
+			return saved[v.ID] || v.Location.Directory != "" // no rollback replaces it, and it may be a whole share
+		})
 		if len(left) == 0 {
 			return nil
 		}

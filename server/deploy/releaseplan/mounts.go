@@ -44,8 +44,8 @@ func (m Mount) Under(st *cluster.State, app cluster.AppName, d *cluster.Declarat
 	return m
 }
 
-// Restores returns the app whose backup will fill the volume of a mount, or "". A nil function means none.
-type Restores func(Mount) cluster.AppName
+// Restores describes the data with which the unused volume of a mount will start, or returns "". A nil function means none.
+type Restores func(Mount) string
 
 // RestoredFrom describes data that comes from the backups of an app.
 func RestoredFrom(app cluster.AppName) string {
@@ -79,7 +79,7 @@ func (m Mount) Contents(before *cluster.State, app cluster.AppName, d *cluster.D
 	if v, err := before.Volume(m.Owner, m.Volume); err == nil && v.Written {
 		text = "with its existing data"
 	} else if from != nil && from(m) != "" {
-		text = RestoredFrom(from(m))
+		text = from(m)
 	} else if d.Container().Seeds(m.Path) {
 		text = "with the local files"
 	}

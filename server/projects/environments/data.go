@@ -20,7 +20,7 @@ func volumesWithData(st *cluster.State, app *cluster.App, s *api.ProjectService,
 			return slices.ContainsFunc(user.Mounts, func(m api.ServiceMount) bool { return m.Volume == v.Name })
 		}
 		switch db := app.Service; {
-		case v.Destroyed || !v.Written || !v.Attached() || (db != nil) != (s.Database != nil):
+		case v.Destroyed || !v.Written || !v.Attached() || v.Location.Directory != "" || (db != nil) != (s.Database != nil):
 		case db != nil && !db.Cache && v.Name == db.Volume() && db.Kind == s.Database.Kind, db == nil && slices.ContainsFunc(p.Services, mounts):
 			all = append(all, v)
 		}

@@ -101,6 +101,9 @@ func (c *checkout) read(ctx context.Context, name cluster.ProjectName, files []s
 			o.Deployed.Apps = append(o.Deployed.Apps, api.AppInfo{App: *app})
 		}
 	}
+	for n := range st.Nodes() {
+		o.Deployed.Offers = append(o.Deployed.Offers, n.Offers...)
+	}
 	c.revision, c.shared, c.values = p.Revision, p.Config, shared
 	if c.file, err = compose.LoadTree(ctx, o); err != nil {
 		return err

@@ -1,0 +1,59 @@
+package projects
+
+import (
+	"slices"
+
+	"paas/api"
+	"paas/cluster"
+)
+
+// locationOf returns where the volume of m belongs. A copy of a project gets an ordinary volume in place of an existing
+// directory, although its file is that of the original.
+func (p *pass) locationOf(s *service, m mount) (none cluster.VolumeLocation) {
+	i := slices.IndexFunc(s.Mounts, func(o api.ServiceMount) bool { return o.Volume == m.Volume && o.Path == m.Path })
+	if i < 0 {
+		return none
+	}
+	at, app := s.Mounts[i].Location, p.app(s)
+	if v, err := p.st.Volume(m.Owner, m.Volume); at.Path() == "" || err == nil && v.Location == at {
+		return at
+	}
+	project, _ := p.st.Project(p.project.Name)
+	switch copied := s.Original != nil || p.st.Temporary(app); {
+	case at.Directory == "" && copied: // the clone has chosen the nodes for its data
+		return none
+	case at.Directory != "" && (copied || project.Parent != "" && p.st.OverlappingVolume(app, "", at) != nil):
+		p.note(s, "volumes", "", "this environment gets its own volume %s in place of the node's %s", m.Volume, at.Describe())
+		return none
+	}
+	return at
+}
+
+// nodeForLocation returns the node of the service's other volumes if a new one has a location, or else "".
+func (p *pass) nodeForLocation(s *service, at cluster.VolumeLocation) cluster.NodeID {
+	if at.Path() == "" {
+		return ""
+	}
+	for _, m := range s.mounts {
+		if v, err := p.st.Volume(m.Owner, m.Volume); err == nil && v.Node != "" {
+			return v.Node
+		}
+	}
+	return ""
+}
+
+// checkLocation compares an existing volume with the location in the file. An apply moves no data.
+func (p *pass) checkLocation(s *service, v *cluster.Volume, at cluster.VolumeLocation) error {
+	switch {
+	case at.Path() == "" || at == v.Location:
+	case at.Directory != "":
+		return cluster.Conflict("volume_location", "volume %s cannot become %s", v.Name, at.Describe()).
+			Because("it exists, and uses %s", v.Location.Describe()).
+			WithDetails("to keep its data, mount it by its name; to use the directory, declare a new volume with driver_opts",
+				"paas help existing directory")
+	default:
+		fix := "to move it: paas volumes move " + string(v.Name) + " --disk DIR -a " + string(v.App)
+		p.note(s, "volumes", fix, "volume %s stays on %s", v.Name, v.Location.Describe())
+	}
+	return nil
+}
