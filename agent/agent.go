@@ -25,6 +25,7 @@ import (
 	"paas/agent/images"
 	"paas/agent/logs"
 	"paas/agent/metrics"
+	"paas/agent/offers"
 	"paas/agent/pressure"
 	"paas/agent/replica"
 	"paas/agent/tunnel"
@@ -121,6 +122,7 @@ func (a *Agent) open() (err error) {
 		}
 	}
 	if c.Apps {
+		a.docker.UseOffers(c.Data)
 		a.runtime, a.gateway = a.docker.Runtime(), a.newGateway()
 		a.runtime.Containers = a.gateway.Watch(a.runtime.Containers)
 		a.checker = hostcheck.New(hostcheck.Config{Engine: a.docker, OpenGateway: a.gateway.Open, Firewall: hostfirewall.Detect})
@@ -294,6 +296,8 @@ func (a *Agent) Run(ctx context.Context) error {
 // runApps keeps the replicas.
 func (a *Agent) runApps(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
+	a.inventory.Offers = a.docker.Offers
+	g.Go(func() error { offers.Watch(ctx, a.config.Data, a.inventory.Refresh); return nil })
 	g.Go(func() error { return a.reconciler.Watch(ctx) })
 	g.Go(func() error { return a.disks.Run(ctx) })
 	g.Go(func() error { return a.inventory.Run(ctx, a.runtime.Volumes, a.log) })
@@ -317,7 +321,11 @@ func (a *Agent) firewall() *engine.Firewall {
 	}
 	ports := slices.Concat(engine.OfferedPorts(offered...), a.config.Offer)
 	slices.Sort(ports)
-	return engine.NewFirewall(a.config.Cluster, slices.Compact(ports), a.docker, a.log)
+	wall := engine.NewFirewall(a.config.Cluster, slices.Compact(ports), a.docker, a.log)
+	if a.config.Apps && a.config.IPv6 {
+		wall.EnableIPv6()
+	}
+	return wall
 }
 
 // announce closes ready when everything was met.

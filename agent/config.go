@@ -70,6 +70,8 @@ type Config struct {
 	ServerReport *mesh.ServerReport
 	// Offer lists further TCP ports of this host that containers and builds may reach.
 	Offer []uint16
+	// IPv6 gives containers outbound IPv6 while the host has it.
+	IPv6 bool
 	// Carrier is the command that runs carrier.Serve. Links do not work without it.
 	Carrier []string
 	Logger  *slog.Logger // nil discards

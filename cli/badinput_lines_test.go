@@ -59,6 +59,7 @@ var goodLines = map[string][]string{
 	"tasks": {}, "tasks list": {}, "tasks watch": {"k3vq7xw2m5ab"}, "tasks cancel": {"k3vq7xw2m5ab"},
 	"runs stop": {"run.4711"}, "exec": {"web.1", "--", "true"},
 	"settings": {}, "settings list": {}, "settings set": {"build-time=30m"}, "settings unset": {"build-time"},
+	"nodes offer": {"missing"}, "nodes withdraw": {"missing"},
 	"nodes": {}, "nodes list": {}, "nodes disk": {"node-1"}, "nodes info": {"node-1"}, "nodes label": {"node-1", "disk=ssd"},
 	"nodes cordon": {"node-1"}, "nodes drain": {"node-1"},
 	"nodes uncordon": {"node-1"}, "nodes remove": {"node-1", "--yes"}, "token": {}, "token list": {},

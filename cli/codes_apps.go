@@ -80,6 +80,8 @@ var appCodes = []codeHelp{
 		"Create the archive with `tar -C DIR -cf FILE.tar .`, and import it: `paas volumes import NAME FILE.tar`"},
 	{"volume_file", "The path is not in the volume, is not a regular file, or exists already.",
 		"List the files in the dashboard, or export them: `paas volumes export NAME`"},
+	{"volume_location", "The disk or directory is not offered, is not mounted, overlaps another volume, or cannot be replaced.",
+		"See a node's offers with `paas nodes info NODE`. To add one, run as root on the node: `paas nodes offer DIR`"},
 	{"volume_attach volume_single volume_used volume_node",
 		"A volume is stored on one node and can be used by only one replica of each process type at a time.",
 		"Check where it is attached with `paas volumes -a APP`. For details, see: `paas help volumes`"},

@@ -20,6 +20,7 @@ import (
 	"github.com/docker/docker/api/types/filters"
 	"github.com/docker/docker/api/types/versions"
 
+	"paas/agent/offers"
 	"paas/cluster"
 	"paas/internal/docker"
 	"paas/internal/wait"
@@ -36,6 +37,8 @@ type Docker struct {
 	volume  chan struct{}         // likewise for volumes, which replicas may share
 	keeper  chan struct{}         // likewise for the keeper
 	images  imageCache
+	offers  offers.Node
+	wall    *Firewall                 // nil unless containers get IPv6
 	listed  atomic.Pointer[time.Time] // when ListVolumes last ran
 
 	scratches sync.Map // the names of the containers that withScratch is using
@@ -48,6 +51,7 @@ func NewDocker(id cluster.ClusterID) (*Docker, error) {
 		return nil, err
 	}
 	d := &Docker{cluster: id, network: make(chan struct{}, 1), volume: make(chan struct{}, 1), keeper: make(chan struct{}, 1)}
+	d.offers.PinDir = "/run/paas-mounts-" + short(id)
 	d.agreed.Store(&versionedClient{client: c})
 	return d, nil
 }
@@ -222,10 +226,18 @@ func (d *Docker) inspect(ctx context.Context, id string) (dockercontainer.Inspec
 
 // Start implements Containers.
 func (d *Docker) Start(ctx context.Context, id string) error {
-	if _, err := d.inspect(ctx, id); err != nil {
+	start := func() error { return d.engineError(d.client().ContainerStart(ctx, id, dockercontainer.StartOptions{})) }
+	switch in, err := d.inspect(ctx, id); {
+	case err != nil:
 		return err
+	case d.wall == nil:
+		return start()
+	case isIsolated(in.HostConfig):
+		d.wall.six.starts.Lock()
+		defer d.wall.six.starts.Unlock()
+		return start()
 	}
-	return d.engineError(d.client().ContainerStart(ctx, id, dockercontainer.StartOptions{}))
+	return d.wall.startWithIPv6(ctx, id, start)
 }
 
 // Stop implements Containers.

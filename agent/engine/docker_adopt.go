@@ -12,6 +12,7 @@ import (
 	"github.com/docker/docker/api/types/filters"
 	"github.com/docker/docker/api/types/volume"
 
+	"paas/agent/offers"
 	"paas/agent/volumemark"
 	"paas/api/mesh"
 	"paas/cluster"
@@ -26,6 +27,8 @@ type storedVolume struct {
 	volume.Volume
 	// names are the Docker volumes that it consists of: one per adoption, the newest first, and then Name.
 	names []string
+	// offered has a location if the data is not at Mountpoint.
+	offered offers.Volume
 }
 
 func (v *storedVolume) cluster() cluster.ClusterID { return cluster.ClusterID(v.Labels[labelCluster]) }
@@ -52,7 +55,8 @@ func resolveAdoptions(all []*volume.Volume) (out []*storedVolume) {
 		var names []string
 		for v := owner; v != nil && !adopted[owner.Name] && !slices.Contains(names, v.Name); v = byName[v.Labels[labelAdopts]] {
 			if names = append(names, v.Name); v.Labels[labelAdopts] == "" {
-				out = append(out, &storedVolume{volume.Volume{Name: v.Name, Mountpoint: v.Mountpoint, Labels: owner.Labels}, names})
+				out = append(out, &storedVolume{volume.Volume{Name: v.Name, Mountpoint: v.Mountpoint, Labels: owner.Labels}, names,
+					offeredData(v.Labels)})
 			}
 		}
 	}
@@ -64,7 +68,9 @@ func (d *Docker) ForeignVolumes(ctx context.Context) (out []mesh.ForeignVolume, 
 	all, err := d.storedVolumes(ctx)
 	for _, v := range all {
 		if held := heldVolume(v); v.cluster() != d.cluster && v.cluster() != "" && held.ID.Validate() == nil {
-			held.Content = volumemark.Peek(v.Mountpoint)
+			if v.offered.Path() == "" {
+				held.Content = volumemark.Peek(v.Mountpoint)
+			}
 			out = append(out, mesh.ForeignVolume{Cluster: v.cluster(), Held: held})
 		}
 	}
@@ -84,6 +90,9 @@ func (d *Docker) AdoptVolume(ctx context.Context, in mesh.AdoptRequest) error {
 		return refused.Because("it has been adopted or removed meanwhile").WithHint("see: paas volumes orphans")
 	}
 	users, err := d.containersWith(ctx, "volume", all[i].Name)
+	if err == nil {
+		err = d.checkPinUnused(ctx, all[i])
+	}
 	if err != nil {
 		return err
 	}

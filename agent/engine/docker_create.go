@@ -48,6 +48,9 @@ func (d *Docker) Create(ctx context.Context, s Spec) (string, error) {
 		return "", err
 	}
 	image, err := d.Config(ctx, s.Image)
+	if err == nil {
+		err = d.fillFromImage(ctx, s)
+	}
 	if err != nil {
 		return "", err
 	}

@@ -2,12 +2,15 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"strconv"
 
 	cerrdefs "github.com/containerd/errdefs"
 	"github.com/docker/docker/api/types/network"
+
+	"paas/agent/ipv6"
 )
 
 // Options of the bridge driver.
@@ -120,6 +123,18 @@ func (d *Docker) HostPrefix(ctx context.Context) (netip.Prefix, error) {
 		}
 	}
 	return netip.Prefix{}, fmt.Errorf("network %s has no gateway", n.Name)
+}
+
+// connectIPv6 gives a running container IPv6, unless it is isolated.
+func (d *Docker) connectIPv6(ctx context.Context, n *ipv6.Network, id string) error {
+	in, err := d.inspect(ctx, id)
+	if err == nil && in.State.Running && !isIsolated(in.HostConfig) {
+		err = n.Connect(in.NetworkSettings.SandboxKey)
+	}
+	if errors.Is(err, ErrNoContainer) {
+		return nil
+	}
+	return err
 }
 
 // At returns the container that has an address on the cluster's network, or ErrNoContainer. The

@@ -30,7 +30,7 @@ func (d *Docker) ownNewVolumes(ctx context.Context, id string, s Spec, user stri
 		return err
 	}
 	for _, m := range s.Assignment.Mounts {
-		if s.Assignment.Process.Container.MountsReadOnly(m.Path) {
+		if s.Assignment.Process.Container.MountsReadOnly(m.Path) || m.Location.Directory != "" {
 			continue
 		}
 		dir, empty, err := d.statDir(ctx, id, m.Path)
@@ -71,8 +71,7 @@ func (d *Docker) chownVolume(ctx context.Context, id string, s Spec, m cluster.M
 		return d.chownDir(ctx, id, dir, owner)
 	}
 	dir.Name = "/paas-volume"
-	volume := mount.Mount{Type: mount.TypeVolume, Source: s.volumeName(m), Target: dir.Name,
-		VolumeOptions: &mount.VolumeOptions{NoCopy: true}}
+	volume := s.dockerMount(m, dir.Name, &mount.VolumeOptions{NoCopy: true})
 	config := dockercontainer.Config{Image: s.Image.String(), Cmd: []string{placeholderCommand}}
 	return d.withScratch(ctx, config, []mount.Mount{volume}, func(id string) error { return d.chownDir(ctx, id, dir, owner) })
 }

@@ -42,7 +42,9 @@ func Purge(ctx context.Context, id cluster.ClusterID) error {
 	if err != nil {
 		return fmt.Errorf("purge: list containers: %w", err)
 	}
-	return errors.Join(removeAll(ctx, d, all), d.removeKeeper(ctx, id), d.RemoveProbe(ctx), d.removeNetwork(ctx), removeFirewall(id))
+	removeForwardPasses(ctx, id)
+	return errors.Join(removeAll(ctx, d, all), d.offers.UnpinAll(),
+		d.removeKeeper(ctx, id), d.RemoveProbe(ctx), d.removeNetwork(ctx), removeFirewall(id))
 }
 
 // maxParallelRemovals limits concurrent container removals. Sequential removal takes minutes on a host with many apps.

@@ -80,6 +80,9 @@ func (d *Docker) copyReleaseFiles(ctx context.Context, id string, s Spec, user s
 		byDir[dir] = append(byDir[dir], f)
 	}
 	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
+		if slices.ContainsFunc(s.Assignment.Mounts, func(m cluster.Mount) bool { return m.Path == dir && m.Location.Directory != "" }) {
+			return fmt.Errorf("the release's file %s would overwrite one in an existing directory of the node", byDir[dir][0].Path)
+		}
 		seeded, err := d.isSeeded(ctx, id, s, dir)
 		if seeded {
 			err = d.seed(ctx, id, dir, byDir[dir], user)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"time"
@@ -13,21 +14,24 @@ import (
 	"github.com/docker/docker/api/types/mount"
 	"github.com/docker/docker/api/types/volume"
 
+	"paas/agent/offers"
 	"paas/agent/volumemark"
 	"paas/api/mesh"
 	"paas/cluster"
 )
 
-// volumeMounts returns the Docker mounts of s. They are always named volumes, never host directories. As usual in
+// volumeMounts returns the Docker mounts of s. They are named volumes, or the pins of offered ones. As usual in
 // Docker, an empty volume is initialized with the image's files at its path, including their owners, unless it is seeded.
 func volumeMounts(s Spec) []mount.Mount {
 	var out []mount.Mount
 	for _, m := range s.Assignment.Mounts {
 		o := s.Assignment.Process.Container
-		one := mount.Mount{Type: mount.TypeVolume, Source: s.volumeName(m), Target: m.Path, ReadOnly: o.MountsReadOnly(m.Path)}
+		var options *mount.VolumeOptions
 		if o.Seeds(m.Path) {
-			one.VolumeOptions = &mount.VolumeOptions{NoCopy: true}
+			options = &mount.VolumeOptions{NoCopy: true}
 		}
+		one := s.dockerMount(m, m.Path, options)
+		one.ReadOnly = o.MountsReadOnly(m.Path)
 		out = append(out, one)
 	}
 	return out
@@ -35,7 +39,7 @@ func volumeMounts(s Spec) []mount.Mount {
 
 // ensureVolume creates a fresh volume, or verifies an existing one: a replica must not start with an empty volume
 // because Docker lost it or its disk is not mounted. It returns the Docker name, which stays the same when the app is
-// renamed.
+// renamed, or the absolute path of a pin.
 func (d *Docker) ensureVolume(ctx context.Context, s Spec, m cluster.Mount) (name string, err error) {
 	s.Assignment.App = cmp.Or(m.Owner, s.Assignment.App) // a guest may be the first to use it
 	if m.Fresh && m.Shared {
@@ -50,6 +54,8 @@ func (d *Docker) ensureVolume(ctx context.Context, s Spec, m cluster.Mount) (nam
 	switch {
 	case err != nil:
 		return "", err
+	case found == nil && m.Location.Path() != "", found != nil && found.offered.Path() != "":
+		return d.ensureOffered(ctx, s, m, found)
 	case found != nil:
 		if content, _ := d.content(ctx, found); content.Lacks(m) { // ListVolumes reports a mark that cannot be saved
 			return "", lostVolume(s.Assignment.App, m)
@@ -100,7 +106,7 @@ func (d *Docker) findVolume(ctx context.Context, ref cluster.VolumeRef) (*stored
 func heldVolume(v *storedVolume) cluster.HeldVolume {
 	born, _ := strconv.ParseInt(v.Labels[labelBorn], 10, 64) // 0 without the label
 	return cluster.HeldVolume{ID: cluster.VolumeID(v.Labels[labelVolume]), App: cluster.AppName(v.Labels[labelApp]),
-		Name: cluster.VolumeName(v.Labels[labelName]), Born: born, DockerName: v.Name}
+		Name: cluster.VolumeName(v.Labels[labelName]), Born: born, DockerName: v.Name, Location: v.offered.VolumeLocation}
 }
 
 // ListVolumes returns the cluster's volumes on this engine, ordered by their Docker names.
@@ -117,14 +123,21 @@ func (d *Docker) ListVolumes(ctx context.Context) ([]cluster.HeldVolume, error) 
 		held := heldVolume(v)
 		content, unsaved := d.content(ctx, v)
 		held.Content, err = content, errors.Join(err, unsaved)
-		volumemark.Redate(v.Mountpoint, clockStep)
-		held.Unseen = volumemark.Touch(v.Mountpoint, now)
+		if v.offered.Path() == "" { // a snapshot of Docker's disk does not reset another one
+			volumemark.Redate(v.Mountpoint, clockStep)
+			held.Unseen = volumemark.Touch(v.Mountpoint, now)
+		}
 		out = append(out, held)
 	}
 	return out, err
 }
 
 func (d *Docker) content(ctx context.Context, v *storedVolume) (cluster.VolumeContent, error) {
+	if v.offered.Path() != "" {
+		ctx, cancel := context.WithTimeout(ctx, offers.ProbeTime)
+		defer cancel()
+		return d.offeredContent(ctx, v)
+	}
 	return volumemark.Inspect(v.Mountpoint, func() time.Time { return d.usedUntil(ctx, heldVolume(v).ID) })
 }
 
@@ -162,8 +175,8 @@ func (d *Docker) usedUntil(ctx context.Context, id cluster.VolumeID) (until time
 
 func (d *Docker) VolumeDir(ctx context.Context, app cluster.AppName, m cluster.Mount) (string, error) {
 	name, err := d.ensureVolume(ctx, Spec{Cluster: d.cluster, Assignment: mesh.Assignment{App: app}}, m)
-	if err != nil {
-		return "", err
+	if err != nil || filepath.IsAbs(name) {
+		return name, err
 	}
 	found, err := d.client().VolumeInspect(ctx, name)
 	return found.Mountpoint, d.engineError(err)
@@ -193,6 +206,9 @@ func (d *Docker) ownVolumes(ctx context.Context, id cluster.VolumeID) ([]*stored
 
 // DestroyVolume removes the volume that ref means, and no other one with its ID.
 func (d *Docker) DestroyVolume(ctx context.Context, ref cluster.VolumeRef) error {
+	if err := d.destroyOffered(ctx, ref); err != nil {
+		return err
+	}
 	return d.withKeeper(ctx, func() error {
 		found, err := d.findVolume(ctx, ref)
 		if found == nil {

@@ -49,6 +49,8 @@ type Firewall struct {
 	gateway   atomic.Pointer[gatewayPorts] // nil while no container has links
 	shortcuts atomic.Pointer[[]Shortcut]   // nil before the first
 	writing   sync.Mutex                   // held by apply
+
+	six outboundIPv6
 }
 
 // NewFirewall is the firewall of a cluster that offers ports to its containers, and to
@@ -87,6 +89,9 @@ func (f *Firewall) Run(ctx context.Context) error {
 	var g errgroup.Group
 	if f.engine != nil {
 		g.Go(func() error { f.follow(ctx); return nil })
+	}
+	if f.engine != nil && f.engine.wall == f {
+		g.Go(func() error { f.keepIPv6(ctx); return nil })
 	}
 	g.Go(func() error { return f.keep(ctx) })
 	return g.Wait()
@@ -224,7 +229,7 @@ type firewallChain struct {
 func (w firewallChain) in(table *nftables.Table) *nftables.Chain {
 	policy := nftables.ChainPolicyAccept
 	kind := nftables.ChainTypeFilter
-	if w.name == linksChain {
+	if w.name == linksChain || w.name == masqueradeChain {
 		kind = nftables.ChainTypeNAT
 	}
 	return &nftables.Chain{Table: table, Name: w.name, Type: kind, Hooknum: w.hook,
@@ -254,7 +259,7 @@ func (f *Firewall) chains(engines string) []firewallChain {
 	if engines != "" {
 		out = append(out, f.buildChains()...)
 	}
-	return out
+	return append(out, f.ipv6Chains()...)
 }
 
 // ways are the two that a packet can take: to this host, or through it. What
@@ -262,7 +267,7 @@ func (f *Firewall) chains(engines string) []firewallChain {
 func (f *Firewall) ways(of string, passes [][]expr.Any) []firewallChain {
 	input := append(passes, toPort(unix.IPPROTO_UDP, dnsPort), toPort(unix.IPPROTO_TCP, dnsPort))
 	forward := slices.Clone(input) // some clouds' resolvers have link local addresses
-	input = append(input, refuseIsolated())
+	input = append(input, neighbourDiscovery(), refuseIsolated())
 	for _, p := range f.ports {
 		input = append(input, toPort(unix.IPPROTO_TCP, p))
 	}

@@ -31,19 +31,22 @@ func (f *Firewall) RedirectLinks(tcp, udp uint16) error {
 // redirected matches ct status dnat: IPS_DST_NAT of the kernel.
 const redirected = 1 << 5
 
-// passes returns the rules that let redirected packets reach the gateway.
-func (p *gatewayPorts) passes() [][]expr.Any {
-	if p == nil {
-		return nil
-	}
-	wasRedirected := []expr.Any{
+func wasRedirected() []expr.Any {
+	return []expr.Any{
 		&expr.Ct{Key: expr.CtKeySTATUS, Register: 1},
 		&expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: 4, Mask: binaryutil.NativeEndian.PutUint32(redirected),
 			Xor: make([]byte, 4)},
 		&expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: make([]byte, 4)},
 	}
-	return [][]expr.Any{slices.Concat(wasRedirected, toPort(unix.IPPROTO_TCP, p.tcp)),
-		slices.Concat(wasRedirected, toPort(unix.IPPROTO_UDP, p.udp))}
+}
+
+// passes returns the rules that let redirected packets reach the gateway.
+func (p *gatewayPorts) passes() [][]expr.Any {
+	if p == nil {
+		return nil
+	}
+	return [][]expr.Any{slices.Concat(wasRedirected(), toPort(unix.IPPROTO_TCP, p.tcp)),
+		slices.Concat(wasRedirected(), toPort(unix.IPPROTO_UDP, p.udp))}
 }
 
 // chain returns the chain that redirects packets from a bridge.

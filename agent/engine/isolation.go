@@ -15,10 +15,15 @@ import (
 // can still choose another TTL for its socket.
 const isolatedTTL = 1
 
+const ttlSetting = "net.ipv4.ip_default_ttl"
+
+// isIsolated reports whether confine has isolated a container, which then gets no IPv6.
+func isIsolated(h *dockercontainer.HostConfig) bool { return h != nil && h.Sysctls[ttlSetting] != "" }
+
 // confine applies the restrictions of a rehearsal.
 func confine(h *dockercontainer.HostConfig, s Spec) {
 	if s.Assignment.Isolated {
-		h.Sysctls = map[string]string{"net.ipv4.ip_default_ttl": strconv.Itoa(isolatedTTL)}
+		h.Sysctls = map[string]string{ttlSetting: strconv.Itoa(isolatedTTL)}
 	}
 	if s.Assignment.LowPriority {
 		h.CPUShares, h.OomScoreAdj = minCPUShares, 1000

@@ -22,7 +22,7 @@ func (m *Reconciler) NewDiskCheck() *diskcheck.Checker {
 }
 
 // plainVolumes returns the volumes of the replicas that should run, including those that crash. It leaves out
-// databases, which the leader tests with a commit.
+// databases, which the leader tests with a commit, and existing directories, which may be read-only.
 func (m *Reconciler) plainVolumes() (all []cluster.VolumeRef) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -31,7 +31,7 @@ func (m *Reconciler) plainVolumes() (all []cluster.VolumeRef) {
 	}
 	for _, a := range m.set.Assignments {
 		for _, mount := range a.Mounts {
-			if a.Desired != cluster.DesiredStop && !mount.Database {
+			if a.Desired != cluster.DesiredStop && !mount.Database && mount.Location.Directory == "" {
 				all = append(all, cluster.VolumeRef{App: cmp.Or(mount.Owner, a.App), Mount: mount})
 			}
 		}

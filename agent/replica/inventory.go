@@ -10,12 +10,16 @@ import (
 
 	"paas/agent/engine"
 	"paas/api/mesh"
+	"paas/cluster"
 	"paas/internal/wait"
 )
 
 // Inventory keeps the list of this node's volumes for the leader. Listing them also updates their marks.
 // It is safe for concurrent use.
 type Inventory struct {
+	// Offers returns the node's offers. It may be nil, and must be set before Run.
+	Offers func(context.Context) []cluster.OfferStatus
+
 	dirty   chan struct{} // capacity 1: list them again
 	changed chan struct{} // capacity 1: the list has changed
 
@@ -50,7 +54,11 @@ func (v *Inventory) Run(ctx context.Context, volumes engine.Volumes, log *slog.L
 			log.Warn("volume marker not saved; a loss of the volume may go unnoticed", "err", err)
 		}
 		warned = held != nil && err != nil
-		v.put(&mesh.VolumeReport{Held: held, Unknown: held == nil})
+		report := &mesh.VolumeReport{Held: held, Unknown: held == nil}
+		if v.Offers != nil {
+			report.Offers = v.Offers(ctx)
+		}
+		v.put(report)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -88,7 +96,7 @@ func (v *Inventory) Protect(ctx context.Context, custody engine.Custody, log *sl
 func (v *Inventory) put(r *mesh.VolumeReport) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.newest == nil || v.newest.Unknown != r.Unknown || !slices.Equal(v.newest.Held, r.Held) {
+	if v.newest == nil || v.newest.Unknown != r.Unknown || !slices.Equal(v.newest.Held, r.Held) || !slices.Equal(v.newest.Offers, r.Offers) {
 		v.newest, v.sent = r, false
 		wait.Notify(v.changed)
 	}

@@ -40,19 +40,27 @@ type dirState struct {
 }
 
 // Begin marks the directory of a volume that was just created. It does nothing without access to it.
-func Begin(dir string) error {
+func Begin(dir string) error { return BeginElsewhere(dir, dir) }
+
+// BeginElsewhere is Begin for a volume whose data is in dir instead of Docker's directory home.
+func BeginElsewhere(home, dir string) error {
 	now, err := statDir(dir)
 	if err != nil {
 		return nil
 	}
-	return write(dir, mark{now.directory, cluster.ContentUnused})
+	return write(home, mark{now.directory, cluster.ContentUnused})
 }
 
 // Inspect returns the content of the volume in dir, and updates its mark. usedUntil returns the last moment at which a
 // container is known to have run with the volume; if the directory was emptied before that, the app did it. The content
 // is valid even if the mark could not be written. Look is safe for concurrent use.
 func Inspect(dir string, usedUntil func() time.Time) (cluster.VolumeContent, error) {
-	if _, err := os.Stat(filepath.Dir(dir)); err != nil || !filepath.IsAbs(dir) {
+	return InspectElsewhere(dir, dir, usedUntil)
+}
+
+// InspectElsewhere is Inspect for a volume whose data is in dir instead of Docker's directory home.
+func InspectElsewhere(home, dir string, usedUntil func() time.Time) (cluster.VolumeContent, error) {
+	if _, err := os.Stat(filepath.Dir(home)); err != nil || !filepath.IsAbs(home) {
 		return cluster.ContentUnknown, nil // paas is not root, or the engine runs in a virtual machine
 	}
 	now, err := statDir(dir)
@@ -62,13 +70,13 @@ func Inspect(dir string, usedUntil func() time.Time) (cluster.VolumeContent, err
 	if err != nil {
 		return cluster.ContentLost, nil
 	}
-	last := read(dir)
+	last := read(home)
 	next := mark{now.directory, classify(last, now, usedUntil)}
 	beginning := last == mark{} && now.empty && time.Since(now.changed) < time.Minute // Begin may be running
 	if next == last || next.Content == cluster.ContentLost || beginning {
 		return next.Content, nil
 	}
-	return next.Content, write(dir, next)
+	return next.Content, write(home, next)
 }
 
 // Peek returns the content of the volume in dir without changing its mark. It is for volumes of other clusters.

@@ -307,7 +307,7 @@ func (s agentSettings) newAgent(m *agent.Membership, version string, upgrader *u
 	a, err := agent.New(agent.Config{Carrier: carrierCommand(), Dir: agentDir(s.dir), Data: s.dir, Node: m.Node,
 		Renew: m.Renew, Cluster: m.Cluster, Name: s.name, Zone: s.zone,
 		Version: version, Labels: s.labels, Address: address.String(), CallAddress: s.callAddress(), Listener: listener,
-		Apps: true, Servers: m.Servers, Router: s.router, Offer: s.offered, Share: s.share,
+		Apps: true, Servers: m.Servers, Router: s.router, Offer: s.offered, IPv6: containerIPv6(), Share: s.share,
 		Worker: builds, OnDiskUsage: builds.Measured, Upgrader: upgrader, Logger: logger})
 	if err != nil {
 		return nil, errors.Join(claimed(s.dir, err), listener.Close())

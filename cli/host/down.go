@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"paas/agent"
+	"paas/agent/offers"
 	"paas/builder"
 	"paas/cli/command"
 	"paas/cli/display"
@@ -157,7 +158,8 @@ func wipeData(ctx context.Context, in *command.Invocation, dir string, then endi
 	if err := command.RemoveFile(filepath.Join(dir, "lock")); err != nil {
 		return err
 	}
-	if err := os.Remove(dir); err != nil && !errors.Is(err, syscall.ENOTEMPTY) && !errors.Is(err, syscall.EBUSY) { // a mount point
+	err = syscall.Rmdir(dir) // a mount point and a symbolic link stay
+	if err != nil && !errors.Is(err, syscall.ENOTEMPTY) && !errors.Is(err, syscall.EBUSY) && !errors.Is(err, syscall.ENOTDIR) {
 		return fmt.Errorf("remove the state: %w", err)
 	}
 	return nil // whatever else lies there is not ours
@@ -172,6 +174,10 @@ func wipeEngine(ctx context.Context, in *command.Invocation, dir string, id clus
 	defer claim.Release()
 	if err := claim.Purge(ctx); err != nil {
 		return err
+	}
+	offered, _ := offers.Read(dir) // it is only for this note
+	for _, o := range offered {
+		in.Out.Notef("All files in %s are kept, also if you delete the Docker volumes.\n", o.Path)
 	}
 	tellKept(ctx, in, claim)
 	if err := claim.PurgeImages(ctx, agentDir(dir)); err != nil {
@@ -216,7 +222,7 @@ func engineClaim(in *command.Invocation, dir string, id cluster.ClusterID) (*age
 var ours = []string{"cluster.cbor", "cluster.cbor.new", "seal.key", "node", "raft", "registry", "git", "hooks", "builds",
 	"backups", "tmp", "build-sources", "private-images.json", "base-origins.json", "package-retries",
 	"hook.sock", "agent", "roster.json", "joined", "join.key", "membership.json", "recovered", "up.access", "up.json",
-	"up.log", "lock", "telemetry", "site-server", "upgrade", "build-cache.json", service.ConsoleFile, restoredMark}
+	"up.log", "lock", "telemetry", "site-server", "upgrade", "build-cache.json", service.ConsoleFile, restoredMark, offers.File}
 
 // registryAddress returns the address that images of this state are named after; "" if there
 // never was a registry. The builder keeps it there.

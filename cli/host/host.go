@@ -46,7 +46,7 @@ func newHost(s server.Config, router *agent.RouterConfig, apps placing, offered 
 	a, err := agent.New(agent.Config{Dir: agentDir(s.Dir), Data: s.Dir, Node: srv.Node, Cluster: srv.ClusterID(),
 		Name: s.Name, Zone: zoneOf(s),
 		Version: s.Version, Address: srv.Address(), Apps: apps == withApps, Builds: true, Share: share,
-		Servers: []string{dialable(srv.Addr())}, Router: router, Offer: offered, Carrier: carrierCommand(),
+		Servers: []string{dialable(srv.Addr())}, Router: router, Offer: offered, IPv6: containerIPv6(), Carrier: carrierCommand(),
 		Registry: srv.Registry, CallAddress: callAddress(s), OnPeerAddress: srv.Meet, Removed: srv.Dismiss, OnDiskUsage: srv.Measured,
 		SendLogs: srv.AddLogs, Upgrader: upgrader, OpenArchive: srv.OpenArchive, ServerReport: srv.Report(offered), Logger: s.Logger})
 	if err != nil {
@@ -235,3 +235,6 @@ func setPriority(niceness int) {
 		}
 	}
 }
+
+// containerIPv6 reports whether this process may set up IPv6 for containers.
+func containerIPv6() bool { return os.Geteuid() == 0 && os.Getenv("PAAS_CONTAINER_IPV6") != "off" }

@@ -28,7 +28,7 @@ func NodesVerb() *command.Verb {
 			nodesListVerb(),
 			{Name: "info", Summary: "show a node and its replicas", Args: "NODE", Takes: command.One,
 				Needs: command.NeedsServer, Examples: []string{"paas nodes info web-3"}, Run: showNode},
-			nodesDiskVerb(),
+			nodesDiskVerb(), nodesOfferVerb(), nodesWithdrawVerb(),
 			{Name: "label", Summary: "set or remove node labels: disk=ssd rack-", Args: "NODE [KEY=VALUE | KEY-]...",
 				Takes: command.Arity{Min: 2, Max: -1}, Needs: command.NeedsServer, Changes: true, Run: labelNode,
 				About: "Placement constraints of process types match on labels. Labels set here override those reported by\n" +
@@ -219,6 +219,9 @@ func nodeFields(o *display.Output, n *api.NodeDetail, now time.Time) [][2]string
 		{"Version", n.Version + ", Docker " + n.DockerVersion}}
 	for _, s := range n.Space {
 		fields = append(fields, [2]string{"Disk", s.Path + "  " + o.Value(s.Describe())})
+	}
+	for _, s := range n.Offered {
+		fields = append(fields, [2]string{"Offer", s.Path + "  " + offerState(s)})
 	}
 	return fields
 }

@@ -23,6 +23,9 @@ func restoreBackup(_ context.Context, in *command.Invocation) error  { return li
 func listBucket(_ context.Context, in *command.Invocation) error     { return linuxOnly(in) }
 func verifyBucket(_ context.Context, in *command.Invocation) error   { return linuxOnly(in) }
 
+func offerDirectory(_ context.Context, in *command.Invocation) error    { return linuxOnly(in) }
+func withdrawDirectory(_ context.Context, in *command.Invocation) error { return linuxOnly(in) }
+
 func linuxOnly(in *command.Invocation) error {
 	return cluster.Invalid("command", "paas %s runs only on a Linux host", in.Verb.Path()).
 		Because("this is the client for %s", runtime.GOOS).

@@ -51,7 +51,8 @@ func restoreServiceInPlace(ctx context.Context, in *command.Invocation, s servic
 }
 
 func restoreInPlace(ctx context.Context, in *command.Invocation, volume cluster.VolumeName, title string) (err error) {
-	wish := api.CopyVolume{Action: api.CopyRestore, InPlace: true, From: cluster.VolumeName(in.String("from")), Node: in.String("node")}
+	wish := api.CopyVolume{Action: api.CopyRestore, InPlace: true, From: cluster.VolumeName(in.String("from")), Node: in.String("node"),
+		Disk: hostPath(in, "disk")}
 	if wish.To, err = restoreMoment(in); err != nil {
 		return err
 	}

@@ -35,8 +35,11 @@ func VolumesVerb() *command.Verb {
 			{Name: "create", Aliases: []string{"new"}, Summary: "create a volume", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsApp, Changes: true, Run: createVolume,
 				Flags: []cli.Flag{&cli.StringFlag{Name: "node",
-					Usage: "`NODE`: node that stores the data; defaults to the node of the first replica"}},
-				Examples: []string{"paas volumes create data", "paas volumes create data --node host-2"}},
+					Usage: "`NODE`: node that stores the data; defaults to the node of the first replica"},
+					&cli.StringFlag{Name: "disk", Usage: "`DIR`: create the volume in this directory, which a node offers"},
+					&cli.StringFlag{Name: "directory", Usage: "`DIR`: use this existing directory in an offered one, with its files"}},
+				Examples: []string{"paas volumes create data", "paas volumes create data --node host-2",
+					"paas volumes create data --disk /mnt/big", "paas volumes create photos --directory /mnt/nas/photos"}},
 			attachVerb(), detachVerb(),
 			{Name: "destroy", Aliases: []string{"delete"}, Summary: "permanently delete a volume and its data",
 				Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: destroyVolume,
@@ -92,6 +95,9 @@ func listVolumes(ctx context.Context, in *command.Invocation) error {
 		}
 		o.Table([]string{"APP", "VOLUME", "PROCESS", "PATH", "NODE", "STATE"}, rows)
 		for _, v := range list {
+			if v.Location.Path() != "" {
+				o.Notef("Volume %s of %s uses %s.\n", v.Name, v.App, v.Location.Describe())
+			}
 			adviseOnLoss(o, &v)
 		}
 		apps.PrintOperations(o, list...)
@@ -154,16 +160,26 @@ func showVolume(ctx context.Context, in *command.Invocation) error {
 		}
 		at := cmp.Or(strings.Join(mounts, ", "), "nothing")
 		g, word := volumeState(v)
-		o.Fields([][2]string{{"Volume", string(v.Name)}, {"App", string(v.App)}, {"State", o.State(g, word)},
+		fields := [][2]string{{"Volume", string(v.Name)}, {"App", string(v.App)}, {"State", o.State(g, word)},
 			{"Attached", at}, {"Node", volumeNode(v)},
-			{"ID", string(v.ID)}, {"Created", format.LocalTime(v.CreatedAt) + " by " + v.CreatedBy}})
+			{"ID", string(v.ID)}, {"Created", format.LocalTime(v.CreatedAt) + " by " + v.CreatedBy}}
+		if v.Location.Path() != "" {
+			fields = append(fields, [2]string{"Location", v.Location.Describe()})
+		}
+		o.Fields(fields)
 		adviseOnLoss(o, v)
 		apps.PrintOperations(o, *v)
 	})
 }
 
+// hostPath returns a flag with a directory of a node, without the slash that a shell's completion adds.
+func hostPath(in *command.Invocation, flag string) string {
+	return cmp.Or(strings.TrimRight(in.String(flag), "/"), in.String(flag))
+}
+
 func createVolume(ctx context.Context, in *command.Invocation) error {
-	v, err := in.Client.CreateVolume(ctx, in.App, api.CreateVolume{Name: cluster.VolumeName(in.Arg(0)), Node: in.String("node")})
+	v, err := in.Client.CreateVolume(ctx, in.App, api.CreateVolume{Name: cluster.VolumeName(in.Arg(0)), Node: in.String("node"),
+		Location: cluster.VolumeLocation{Disk: hostPath(in, "disk"), Directory: hostPath(in, "directory")}})
 	if err != nil {
 		return err
 	}
@@ -240,8 +256,11 @@ func destroyVolume(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err // before anybody types a name
 	}
-	if err := in.ConfirmName(ctx, string(name),
-		"this permanently deletes volume "+string(name)+" of app "+string(in.App)+" and its data"); err != nil {
+	effect := "this permanently deletes volume " + string(name) + " of app " + string(in.App) + " and its data"
+	if v.Location.Directory != "" {
+		effect = fmt.Sprintf("this removes volume %s of app %s, and keeps the files in %s", name, in.App, v.Location.Directory)
+	}
+	if err := in.ConfirmName(ctx, string(name), effect); err != nil {
 		return err
 	}
 	if err := in.Client.DestroyVolume(ctx, in.App, name, name); err != nil {
@@ -254,6 +273,8 @@ func destroyVolume(ctx context.Context, in *command.Invocation) error {
 	}{in.App, name, true}, func(o *display.Output) {
 		o.Done("volume %s destroyed", name)
 		switch {
+		case v.Location.Directory != "":
+			o.Notef("  the files in %s are kept\n", v.Location.Directory)
 		case v.NodeGone:
 			o.Notef("  node %s was removed from the cluster, so the data remains on its disk\n", v.NodeName)
 		case v.NodeDown:

@@ -26,6 +26,10 @@ func dataNodeFlag() cli.Flag {
 	return &cli.StringFlag{Name: "node", Usage: "`NODE`: node that stores the data"}
 }
 
+func diskFlag() cli.Flag {
+	return &cli.StringFlag{Name: "disk", Usage: "`DIR`: offered directory that stores the data, or default", DefaultText: "that of the volume"}
+}
+
 func momentFlag() cli.Flag {
 	return &cli.StringFlag{Name: "to",
 		Usage: "`TIME`: point in time to restore, in local time, such as '2026-12-01 14:30:05', or 2h for 2 hours ago"}
@@ -55,17 +59,18 @@ func volumeDataVerbs() []*command.Verb {
 			Run: listBackups, Examples: []string{"paas volumes backups"}},
 		{Name: api.CopyRestore, Summary: "restore a backup in place, or to a new volume", Args: "NAME [NEW]",
 			Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, Changes: true,
-			Run: restoreWith(copyVolume, restoreVolumeInPlace), Flags: restoreFlags(), About: inPlaceAbout,
+			Run: restoreWith(copyVolume, restoreVolumeInPlace), Flags: restoreFlags(diskFlag()), About: inPlaceAbout,
 			Examples: []string{"paas volumes restore data --in-place --to 1d", "paas volumes restore data yesterday --to 1d"}},
 		{Name: api.CopyClone, Summary: "copy a volume to a new volume", Args: "NAME NEW",
 			Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
-			Flags: command.TaskFlags(dataNodeFlag()), Examples: []string{"paas volumes clone data copy"}},
-		{Name: api.CopyMove, Summary: "move a volume to another node", Args: "NAME [OLD]",
+			Flags: command.TaskFlags(dataNodeFlag(), diskFlag()), Examples: []string{"paas volumes clone data copy"}},
+		{Name: api.CopyMove, Summary: "move a volume to another node or disk", Args: "NAME [OLD]",
 			Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
 			About: "All volumes that must share its node move with it. The files are copied while the app runs, and its\n" +
 				"replicas stop only for those that changed meanwhile. The original data is kept in the volume OLD, which\n" +
 				"defaults to NAME-old.",
-			Flags: command.TaskFlags(dataNodeFlag()), Examples: []string{"paas volumes move data --node h2"}},
+			Flags:    command.TaskFlags(dataNodeFlag(), diskFlag()),
+			Examples: []string{"paas volumes move data --node h2", "paas volumes move data --disk /mnt/big"}},
 	}
 }
 
@@ -86,7 +91,8 @@ func backUp(ctx context.Context, in *command.Invocation, volume cluster.VolumeNa
 }
 
 func copyVolume(ctx context.Context, in *command.Invocation) (err error) {
-	wish := api.CopyVolume{Action: in.Verb.Name, Name: cluster.VolumeName(in.Arg(0) + "-old"), Node: in.String("node")}
+	wish := api.CopyVolume{Action: in.Verb.Name, Name: cluster.VolumeName(in.Arg(0) + "-old"), Node: in.String("node"),
+		Disk: hostPath(in, "disk")}
 	if len(in.Args) > 1 {
 		wish.Name = cluster.VolumeName(in.Arg(1))
 	}

@@ -542,6 +542,7 @@ var programs = map[string]string{
 	"internal/testutil/browser/browser.go":       "nothing: it only looks for the headless shell",
 	"internal/testutil/browser/network_other.go": "nothing: it only takes the command",
 	"agent/carrier/client.go":                    "this program, as the carrier of links",
+	"agent/engine/firewall_ipv6.go":              "ip6tables, with fixed arguments",
 	"agent/engine/firewall_shortcuts.go":         "iptables, for one rule in the chain that Docker leaves to its users",
 	"agent/hostfirewall/detect.go":               "the tools of firewalls, to list their rules",
 	"server/git/githost/git.go":                  "git's own http-backend",

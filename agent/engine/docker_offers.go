@@ -1,0 +1,197 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	dockercontainer "github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/api/types/mount"
+	"github.com/docker/docker/api/types/volume"
+
+	"paas/agent/offers"
+	"paas/agent/volumemark"
+	"paas/cluster"
+)
+
+// A volume in an offer has an empty Docker volume as its record, with its labels and its mark. So it is listed, protected
+// and adopted like any other, but nothing that Docker does to the record reaches the data.
+
+// Labels of such a record.
+const (
+	labelDisk      = "paas.disk"
+	labelDirectory = "paas.directory"
+	labelData      = "paas.data" // offers.Volume.Name
+)
+
+// spinUpTime is how long a start waits for a disk.
+const spinUpTime = 30 * time.Second
+
+// UseOffers lets volumes use the offers of the node in dataDir. Call it before any other method.
+func (d *Docker) UseOffers(dataDir string) { d.offers.DataDir = dataDir }
+
+// Offers returns the condition of the node's offers.
+func (d *Docker) Offers(ctx context.Context) []cluster.OfferStatus { return d.offers.Status(ctx) }
+
+// ReservedPaths returns the paths of this host's Docker Engine, which no offer may overlap.
+func ReservedPaths(ctx context.Context) ([]string, error) {
+	d, err := NewDocker("")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = d.Close() }()
+	info, err := d.Info(ctx)
+	return []string{info.Root, info.ImageDir, d.socket()}, err
+}
+
+func (d *Docker) socket() string { return strings.TrimPrefix(d.client().DaemonHost(), "unix://") }
+
+// offeredData reads the labels of a record. The location is zero for an ordinary volume.
+func offeredData(labels map[string]string) offers.Volume {
+	return offers.Volume{Name: labels[labelData],
+		VolumeLocation: cluster.VolumeLocation{Disk: labels[labelDisk], Directory: labels[labelDirectory]}}
+}
+
+// ensureOffered is ensureVolume for a volume in an offer, and returns its pin. record is nil if Docker has none.
+func (d *Docker) ensureOffered(ctx context.Context, s Spec, m cluster.Mount, record *storedVolume) (pin string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, spinUpTime)
+	defer cancel()
+	if record == nil {
+		if record, err = d.createRecord(ctx, s, m); err != nil {
+			return "", err
+		}
+	}
+	data := record.offered
+	data.Reserved = []string{d.socket(), filepath.Join(record.Mountpoint, "../../.."), filepath.Join(record.Mountpoint, "../..")}
+	if pin, err = d.offers.Pin(ctx, data); err != nil {
+		return "", unavailable(m, err)
+	}
+	switch content, _ := d.offeredContent(ctx, record); { // ListVolumes reports a mark that cannot be saved
+	case ctx.Err() != nil:
+		return "", unavailable(m, fmt.Errorf("%s %w", data.Path(), offers.ErrHung))
+	case content.Lacks(m):
+		return "", lostVolume(s.Assignment.App, m)
+	}
+	return pin, nil
+}
+
+func unavailable(m cluster.Mount, reason error) error {
+	return fmt.Errorf("volume %s: %v, so %w", m.Name, reason, ErrNoVolume)
+}
+
+// createRecord records a fresh volume, or one whose data has outlived Docker's own disk.
+func (d *Docker) createRecord(ctx context.Context, s Spec, m cluster.Mount) (*storedVolume, error) {
+	labels := s.volumeLabels(m)
+	labels[labelDisk], labels[labelDirectory] = m.Location.Disk, m.Location.Directory
+	labels[labelData] = fmt.Sprintf("%s-%s-%x", short(d.cluster), m.Volume, m.Born) // names can change
+	data := offeredData(labels)
+	if m.Fresh {
+		if err := d.offers.Create(ctx, data); err != nil {
+			return nil, unavailable(m, err)
+		}
+	}
+	if empty, err := offers.With(ctx, &d.offers, data, isEmpty); err != nil {
+		return nil, unavailable(m, err)
+	} else if empty && !m.Fresh {
+		return nil, lostVolume(s.Assignment.App, m)
+	}
+	made, err := d.client().VolumeCreate(ctx, volume.CreateOptions{Name: s.volumeName(m), Driver: "local", Labels: labels})
+	if err != nil {
+		return nil, d.engineError(err)
+	}
+	if made.Labels[labelData] != data.Name {
+		return nil, fmt.Errorf("docker volume %s belongs to another owner", made.Name)
+	}
+	return offers.With(ctx, &d.offers, data, func(dir string) (*storedVolume, error) {
+		return &storedVolume{Volume: made, offered: data}, volumemark.BeginElsewhere(made.Mountpoint, dir)
+	})
+}
+
+func isEmpty(dir string) (bool, error) {
+	f, err := os.Open(dir)
+	if err != nil {
+		return false, err
+	}
+	defer f.Close()
+	if _, err = f.Readdirnames(1); errors.Is(err, io.EOF) {
+		return true, nil
+	}
+	return false, err
+}
+
+// offeredContent is content for a volume in an offer. Data that cannot be reached counts as lost, unless its disk hangs.
+func (d *Docker) offeredContent(ctx context.Context, v *storedVolume) (cluster.VolumeContent, error) {
+	content, err := offers.With(ctx, &d.offers, v.offered, func(dir string) (cluster.VolumeContent, error) {
+		return volumemark.InspectElsewhere(v.Mountpoint, dir, func() time.Time { return d.usedUntil(ctx, heldVolume(v).ID) })
+	})
+	switch {
+	case errors.Is(err, offers.ErrHung):
+		return cluster.ContentUnknown, nil
+	case err != nil && content == cluster.ContentUnknown:
+		return cluster.ContentLost, nil
+	}
+	return content, err
+}
+
+// fillFromImage gives empty volumes on disks the image's files and owners, as Docker does for its own. Only a volume driver
+// does that, so the pin is the anonymous volume of a scratch container for a moment.
+func (d *Docker) fillFromImage(ctx context.Context, s Spec) error {
+	for _, m := range s.Assignment.Mounts {
+		if m.Location.Disk == "" || s.Assignment.Process.Container.Seeds(m.Path) {
+			continue
+		}
+		empty, err := isEmpty(s.volumeName(m))
+		if empty {
+			driver := &mount.Driver{Name: "local", Options: map[string]string{"type": "none", "o": "bind", "device": s.volumeName(m)}}
+			mounts := []mount.Mount{{Type: mount.TypeVolume, Target: m.Path, VolumeOptions: &mount.VolumeOptions{DriverConfig: driver}}}
+			config := dockercontainer.Config{Image: s.Image.String(), Cmd: []string{placeholderCommand}}
+			err = d.withScratch(ctx, config, mounts, func(string) error { return nil })
+		}
+		if err != nil {
+			return fmt.Errorf("copy the image's files into volume %s: %w", m.Name, err)
+		}
+	}
+	return nil
+}
+
+// dockerMount returns the mount of a volume that ensureVolume has found. A pin takes no options.
+func (s Spec) dockerMount(m cluster.Mount, target string, options *mount.VolumeOptions) mount.Mount {
+	if source := s.volumeName(m); filepath.IsAbs(source) {
+		return mount.Mount{Type: mount.TypeBind, Source: source, Target: target}
+	}
+	return mount.Mount{Type: mount.TypeVolume, Source: s.volumeName(m), Target: target, VolumeOptions: options}
+}
+
+// destroyOffered deletes the data of a volume on a disk. That may take long, so it does not hold the keeper's lock.
+func (d *Docker) destroyOffered(ctx context.Context, ref cluster.VolumeRef) error {
+	found, err := d.findVolume(ctx, ref)
+	if found == nil || found.offered.Path() == "" {
+		return err
+	}
+	if err := d.checkPinUnused(ctx, found); err != nil {
+		return err
+	}
+	return d.offers.Remove(ctx, found.offered)
+}
+
+// checkPinUnused fails while a container of any cluster runs with a volume in an offer, which Docker does not track.
+func (d *Docker) checkPinUnused(ctx context.Context, v *storedVolume) error {
+	if v.offered.Path() == "" {
+		return nil
+	}
+	all, err := d.containersWith(ctx, "label", labelVolumes)
+	for _, c := range all {
+		for _, m := range c.Mounts {
+			if filepath.Base(m.Source) == v.offered.Name && c.State != dockercontainer.StateExited && c.State != dockercontainer.StateCreated {
+				return cluster.Conflict("volume_used", "container %.12s still runs with volume %s", c.ID, v.Name).
+					WithHint(fmt.Sprintf("if its cluster is gone for good, stop it on that node: docker stop %.12s", c.ID))
+			}
+		}
+	}
+	return err
+}
