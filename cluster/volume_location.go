@@ -69,7 +69,7 @@ func PathsOverlap(a, b string) bool {
 
 // ValidateHostDirectory reports why dir can be neither offered nor mounted.
 func ValidateHostDirectory(dir string) error {
-	refused := Invalid("volume_location", "directory %s cannot be used for volumes", Quote(dir)).WithDetails("", "paas help second disk")
+	refused := Invalid("volume_location", "directory %s cannot be used for volumes", Quote(dir)).WithDetails("", "paas help volumes")
 	switch {
 	case len(dir) > maxMountPath:
 		return refused.Because("its path is longer than %d bytes", maxMountPath)

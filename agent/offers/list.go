@@ -65,7 +65,7 @@ func Add(dataDir, dir string, reserved ...string) (o Offer, err error) {
 	refused := cluster.Invalid("volume_location", "%s was not offered", cluster.Quote(dir))
 	o.Path, err = filepath.EvalSymlinks(dir)
 	if info, missing := os.Stat(o.Path); err != nil || missing != nil || !info.IsDir() {
-		return o, refused.Because("it is not a directory").WithDetails("mount the disk, and create the directory", "paas help second disk")
+		return o, refused.Because("it is not a directory").WithDetails("mount the disk, and create the directory", "paas help volumes")
 	}
 	if err := cluster.ValidateHostDirectory(o.Path); err != nil {
 		return o, err

@@ -50,7 +50,7 @@ func (p *pass) checkLocation(s *service, v *cluster.Volume, at cluster.VolumeLoc
 		return cluster.Conflict("volume_location", "volume %s cannot become %s", v.Name, at.Describe()).
 			Because("it exists, and uses %s", v.Location.Describe()).
 			WithDetails("to keep its data, mount it by its name; to use the directory, declare a new volume with driver_opts",
-				"paas help existing directory")
+				"paas help volumes")
 	default:
 		fix := "to move it: paas volumes move " + string(v.Name) + " --disk DIR -a " + string(v.App)
 		p.note(s, "volumes", fix, "volume %s stays on %s", v.Name, v.Location.Describe())
