@@ -39,7 +39,8 @@ func readFix(in *command.Invocation, request *api.Rollback) error {
 		request.Config = &api.ChangeConfig{Set: env}
 	}
 	if !request.Again && (in.IsSet("port") || in.IsSet("memory") || in.IsSet("env")) {
-		err = cluster.Invalid("arguments", "--port, --memory and --env require --again").WithHint("they change a release that has failed")
+		err = cluster.Invalid("arguments", "--port, --memory and --env require --again").Because("they change a release that has failed").
+			WithFlags("to roll back the code and keep the current variables", "keep-config")
 	}
 	return cmp.Or(badPort, badMemory, err)
 }

@@ -95,7 +95,7 @@ func (d *Deployer) Watch(ctx context.Context, r *control.Report, app cluster.App
 		}
 		select {
 		case <-d.Store.Changed(st.Index()):
-		case <-w.tellMisfits(st, x):
+		case <-w.tellMisfits(ctx, st, x):
 		case <-w.grown:
 		case <-w.again:
 		case <-ctx.Done():
@@ -169,7 +169,7 @@ func (w *watcher) tellWaits(st *cluster.State, x *cluster.Deployment) {
 // tellMisfits says at once, and once for each process type, that replicas fit nowhere:
 // the deployment waits for room until its deadline. While something of the app ends it
 // may be what makes room. It returns when to look again.
-func (w *watcher) tellMisfits(st *cluster.State, x *cluster.Deployment) <-chan struct{} {
+func (w *watcher) tellMisfits(ctx context.Context, st *cluster.State, x *cluster.Deployment) <-chan struct{} {
 	list, changed := w.unplaced.Of(w.app)
 	if x.State != cluster.DeploymentRolling || w.unplaced.Index() < x.Index {
 		return changed
@@ -193,6 +193,11 @@ func (w *watcher) tellMisfits(st *cluster.State, x *cluster.Deployment) <-chan s
 		}
 		w.stuck[u.Type] = true
 		w.r.Warn(fmt.Sprintf("%s.%d cannot be placed yet: %s%s", u.Type, u.Slot, strings.Join(u.Reasons, "; "), wait))
+		if wait != "" {
+			for _, fix := range control.RoomFixes(ctx, st) {
+				w.r.Offer(fix)
+			}
+		}
 		wait = ""
 	}
 	return changed

@@ -20,7 +20,7 @@ var places = []place{
 	{"logs", "the Logs page", "/apps/APP/logs"},
 	{"metrics,top", "the Metrics page", "/apps/APP/metrics"},
 	{"config", "the Variables page", "/apps/APP/config"},
-	{"scale,autoscale,ps resize,ps check", "the Scale page", "/apps/APP/scale"},
+	{"scale,autoscale,ps resize,ps suggest,ps check", "the Scale page", "/apps/APP/scale"},
 	{"link,unlink", "the app's Databases page", "/apps/ARG/databases"},
 	{"links", "the app's Databases page", "/apps/APP/databases"},
 	{"volumes", "the Volumes page", "/apps/APP/volumes"},

@@ -67,6 +67,9 @@ func rollout(r cluster.Rollout, d *cluster.Declaration) string {
 
 func summary(t cluster.ProcessType, p cluster.Process) string {
 	text := fmt.Sprintf("up to %d MiB", p.MemoryBytes>>20)
+	for _, limit := range (cluster.ManualSettings{CPULimitMilli: p.CPULimitMilli, SwapBytes: p.SwapBytes}).DescribeSizes() {
+		text += ", " + limit
+	}
 	switch {
 	case t == cluster.ProcessRelease:
 		return "runs before each release"
