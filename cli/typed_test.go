@@ -72,7 +72,7 @@ func TestCommandLinesInTheStyleOfOtherTools(t *testing.T) {
 		{"", "restart|blog", 2, "did you mean: paas restart -a blog", ""},
 		{"", "run|blog|rake|x y", 2, "did you mean: paas run -a blog -- rake 'x y'", ""},
 		{"shop", "domains|add|blog|a.example.com", 2, "paas domains add -a blog a.example.com", ""},
-		{"shop", "scale|blog|web=3", 2, "-a blog", ""},
+		{"shop", "scale|blog|web=3", 2, "--app blog", ""},
 		{"shop", "config|frobnicate", 2, "Unknown command \"config frobnicate\"", ""},
 		{"shop", "config|ste", 2, "did you mean: paas config set", ""},
 		{"shop", "ps|blog|-a|shop", 2, "Two apps specified: shop and blog", ""},

@@ -48,6 +48,9 @@ func appScenarios() map[string]string {
 		"manual settings survive": `
 			set a job @blog 1; resize; set a check; roll back; remove a job; roll back @ 2; set a variable; promote;
 			review @ 1; rename; restart; end reviews; unset a variable; destroy and recreate`,
+		"limits survive, and a cancelled task changes nothing": `
+			limit CPU and swap @blog 1; cancel a task; deploy; roll back; cancel a task @ 11; limit CPU and swap @ 3; roll back;
+			limit CPU and swap @shop/web 2; apply`,
 		"previews tell whether there is downtime": `
 			restart; detach the volume; restart; set a variable; set a variable; set a variable @ 1; roll back; deploy;
 			link; promote; deploy in a task; retry with a variable; roll back @ 1`,
