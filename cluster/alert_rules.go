@@ -97,8 +97,9 @@ var defaultAlertRules = []AlertRule{
 	{Name: alertInternalCertificate, Severity: SeverityWarning, For: time.Hour, Query: `paas_certificate_internal > 0`,
 		Summary: "{{host}} is served with a certificate of the internal CA, which browsers reject"},
 	{Name: "disk-full", Severity: SeverityCritical, For: 2 * time.Minute,
-		Query:   `100 * paas_node_filesystem_free_bytes / paas_node_filesystem_size_bytes < 10`,
-		Summary: "{{path}} on node {{node}} has {{value}}% free space; see: paas nodes disk {{node}}"},
+		Query: `100 * paas_node_filesystem_free_bytes / paas_node_filesystem_size_bytes < 10` +
+			` or 100 * paas_node_filesystem_free_inodes / paas_node_filesystem_inodes < 10`,
+		Summary: "{{path}} on node {{node}} has {{value}}% free space or inodes; see: paas nodes disk {{node}}"},
 	{Name: "backup-age", Severity: SeverityWarning, Query: `(time() - paas_backup_timestamp_seconds) / 86400 > 7`,
 		Summary: "the latest backup is {{value}} days old"},
 	{Name: "backup-failed", Severity: SeverityCritical, For: 15 * time.Minute, Query: `paas_backup_failed == 1`,

@@ -86,6 +86,10 @@ func (m *Meter) diskReadings() []metric.SampleSet {
 		r := metric.SampleSet{Labels: []string{"path", s.Path}}
 		r.Add(metric.NodeDiskFree, float64(s.FreeBytes))
 		r.Add(metric.NodeDiskSize, float64(s.TotalBytes))
+		if s.TotalFiles > 0 {
+			r.Add(metric.NodeInodesFree, float64(s.FreeFiles))
+			r.Add(metric.NodeInodes, float64(s.TotalFiles))
+		}
 		all = append(all, r)
 	}
 	return all

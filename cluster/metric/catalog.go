@@ -19,6 +19,8 @@ const (
 	NodePressure        = "paas_node_pressure_seconds_total"
 	NodeDiskFree        = "paas_node_filesystem_free_bytes"
 	NodeDiskSize        = "paas_node_filesystem_size_bytes"
+	NodeInodesFree      = "paas_node_filesystem_free_inodes"
+	NodeInodes          = "paas_node_filesystem_inodes"
 	NodeDiskRead        = "paas_node_disk_read_bytes_total"
 	NodeDiskWritten     = "paas_node_disk_written_bytes_total"
 	NodeNetworkReceived = "paas_node_network_received_bytes_total"
@@ -122,6 +124,8 @@ var metrics = []Metric{
 	{NodePressure, "counter", "Time that processes were stalled, in seconds, by resource: cpu, memory or io"},
 	{NodeDiskFree, "gauge", "Free space on a file system that paas uses, in bytes"},
 	{NodeDiskSize, "gauge", "Size of a file system that paas uses, in bytes"},
+	{NodeInodesFree, "gauge", "Free inodes of a file system that paas uses"},
+	{NodeInodes, "gauge", "Inodes of a file system that paas uses; absent if it has no limit"},
 	{NodeDiskRead, "counter", "Bytes read from the node's disks"},
 	{NodeDiskWritten, "counter", "Bytes written to the node's disks"},
 	{NodeNetworkReceived, "counter", "Bytes received by the node, excluding its container networks"},

@@ -62,3 +62,18 @@ func TestAShortFaultFiresNoAlertWithoutTheMetricsStore(t *testing.T) {
 		wantFiring(t, p, 2*alertsEvery, "certificate-expiry", "data-backup-gap") // these have no duration
 	})
 }
+
+type fewInodes struct{ failingCluster }
+
+func (*fewInodes) LatestSamples() []metric.SampleSet {
+	return []metric.SampleSet{{Labels: []string{"node", "h1", "path", "/"}, Values: []float64{90, 100, 142, 6000},
+		Names: []string{metric.NodeDiskFree, metric.NodeDiskSize, metric.NodeInodesFree, metric.NodeInodes}}}
+}
+
+func TestInodesAlertLikeBytes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, c := controltest.New(t), &fewInodes{failingCluster{query: func(context.Context) error { return nil }}}
+		controltest.Run(t, New(p, c, nil).Part().Leading...)
+		wantFiring(t, p, 3*time.Minute, "disk-full")
+	})
+}
