@@ -31,10 +31,35 @@ type DiskUsage struct {
 	Space []cluster.Space `json:"space,omitempty"`
 	// Uses lists the largest first. Only servers report them.
 	Uses []DiskUse `json:"uses,omitempty"`
+	// Apps lists all apps with data on the node, and Replicas up to 10 replicas, the largest first.
+	Apps     []AppDiskUse     `json:"apps,omitempty"`
+	Replicas []ReplicaDiskUse `json:"replicas,omitempty"`
 	// Problem is the reason why Uses is incomplete.
 	Problem string `json:"problem,omitempty"`
 	// FreedBytes is the result of FreeDisk.
 	FreedBytes int64 `json:"freed_bytes,omitempty"`
+}
+
+// AppDiskUse is the data of an app on one node. A destroyed app may still have some.
+type AppDiskUse struct {
+	App            cluster.AppName `json:"app"`
+	ContainerBytes int64           `json:"container_bytes" doc:"Files that its containers have written outside volumes"`
+	VolumeBytes    int64           `json:"volume_bytes"`
+	LogBytes       int64           `json:"log_bytes" doc:"Its estimated share of the log store"`
+	ImageBytes     int64           `json:"image_bytes" doc:"Its images in Docker, including layers that other apps share"`
+	BackupBytes    int64           `json:"backup_bytes"`
+}
+
+// TotalBytes returns the sum of all kinds of data.
+func (u AppDiskUse) TotalBytes() int64 {
+	return u.ContainerBytes + u.VolumeBytes + u.LogBytes + u.ImageBytes + u.BackupBytes
+}
+
+// ReplicaDiskUse is the size of the files that a replica has written outside its volumes.
+type ReplicaDiskUse struct {
+	App      cluster.AppName `json:"app"`
+	Instance string          `json:"instance"`
+	Bytes    int64           `json:"bytes"`
 }
 
 // DiskUse is the size of one kind of data.

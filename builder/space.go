@@ -12,7 +12,14 @@ import (
 )
 
 // EngineUsage is the disk usage of the Docker Engine, including that of other programs.
-type EngineUsage struct{ ImageBytes, CacheBytes, ContainerBytes, VolumeBytes int64 }
+type EngineUsage struct {
+	ImageBytes, CacheBytes, ContainerBytes, VolumeBytes int64
+	// These have the bytes of single containers by their ID, of this cluster's volumes, and of images by their repository
+	// without its registry.
+	Containers   map[string]int64
+	Volumes      map[cluster.VolumeID]int64
+	Repositories map[string]int64
+}
 
 // EngineUsage asks Docker for its disk usage, which can take minutes.
 func (b *Builder) EngineUsage(ctx context.Context) (EngineUsage, error) {
@@ -24,7 +31,8 @@ func (b *Builder) EngineUsage(ctx context.Context) (EngineUsage, error) {
 	if err != nil {
 		return EngineUsage{}, unreachable("measure disk usage", err)
 	}
-	usage := EngineUsage{ImageBytes: found.LayersSize}
+	usage := EngineUsage{ImageBytes: found.LayersSize, Containers: map[string]int64{},
+		Volumes: volumeSizes(found.Volumes, b.config.Cluster), Repositories: repositorySizes(found.Images)}
 	for _, r := range found.BuildCache {
 		if !r.Shared { // with an image
 			usage.CacheBytes += r.Size
@@ -32,6 +40,7 @@ func (b *Builder) EngineUsage(ctx context.Context) (EngineUsage, error) {
 	}
 	for _, c := range found.Containers {
 		usage.ContainerBytes += c.SizeRw
+		usage.Containers[c.ID] = c.SizeRw
 	}
 	for _, v := range found.Volumes {
 		if v.UsageData != nil {

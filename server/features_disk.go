@@ -12,7 +12,7 @@ import (
 func (s *Server) diskPart(stopBuilds func(*cluster.Error), trimFiles func(context.Context) error) control.Part {
 	engine, _ := s.images.(disk.Engine)
 	disks := disk.New(s.Plane, disk.Config{Dir: s.layout.dir, Peers: s.peers, Engine: engine, Spaces: s.fleet.Spaces().Of,
-		TrimFiles: trimFiles})
+		TrimFiles: trimFiles, LogLengths: s.observer.LogLengths})
 	part := disks.Part()
 	part.Always = s.fleet.DiskGuard(stopBuilds, disks.Trim).Always
 	return part

@@ -21,8 +21,9 @@ func nodesDiskVerb() *command.Verb {
 			"rollbacks still work. A server does this automatically when its disk is 80% full.\n" +
 			"If release images fill the disk, add --keep-releases. You cannot roll back to a deleted release.",
 		Flags: []cli.Flag{&cli.BoolFlag{Name: "free", Usage: "delete caches first"}, command.YesFlag(),
+			&cli.BoolFlag{Name: "by-app", Usage: "list the usage of each app"},
 			&cli.IntFlag{Name: "keep-releases", DefaultText: "all", Usage: "`N`: with --free, delete all but the last N releases of every app"}},
-		Examples: []string{"paas nodes disk", "paas nodes disk web-3 --free", "paas nodes disk --free --keep-releases 5"}}
+		Examples: []string{"paas nodes disk", "paas nodes disk --by-app", "paas nodes disk web-3 --free", "paas nodes disk --free --keep-releases 5"}}
 }
 
 func showDisk(ctx context.Context, in *command.Invocation) error {
@@ -45,17 +46,46 @@ func showDisk(ctx context.Context, in *command.Invocation) error {
 		for _, s := range usage.Space {
 			o.Notef("The disk of %s at %s is %s.\n", usage.Node, s.Path, s)
 		}
-		var rows [][]string
-		for _, u := range usage.Uses {
-			rows = append(rows, []string{u.Kind, display.BytesUsed(float64(u.Bytes)), u.Cleanup})
+		header, rows := diskByKind(usage)
+		if in.Bool("by-app") {
+			header, rows = diskByApp(usage)
 		}
 		if len(rows) > 0 {
-			o.Table([]string{"DATA", "SIZE", "CLEANUP"}, rows)
+			o.Table(header, rows)
+		}
+		for _, r := range usage.Replicas {
+			if r.Bytes >= notableBytes {
+				o.Notef("Replica %s of %s has %s of container files.\n", r.Instance, r.App, display.BytesUsed(float64(r.Bytes)))
+			}
+		}
+		if len(usage.Apps) > 0 && !in.Bool("by-app") {
+			o.Next("paas nodes disk " + usage.Node + " --by-app")
 		}
 		if usage.Problem != "" {
 			o.Warnf("%s", format.OneLine(usage.Problem))
 		}
 	})
+}
+
+// notableBytes hides replicas that have written only a few files at their start.
+const notableBytes = 1 << 20
+
+func diskByKind(usage *api.DiskUsage) (header []string, rows [][]string) {
+	for _, u := range usage.Uses {
+		rows = append(rows, []string{u.Kind, display.BytesUsed(float64(u.Bytes)), u.Cleanup})
+	}
+	return []string{"DATA", "SIZE", "CLEANUP"}, rows
+}
+
+func diskByApp(usage *api.DiskUsage) (header []string, rows [][]string) {
+	for _, u := range usage.Apps {
+		row := []string{string(u.App)}
+		for _, bytes := range []int64{u.TotalBytes(), u.ContainerBytes, u.VolumeBytes, u.LogBytes, u.ImageBytes, u.BackupBytes} {
+			row = append(row, display.BytesUsed(float64(bytes)))
+		}
+		rows = append(rows, row)
+	}
+	return []string{"APP", "TOTAL", "CONTAINERS", "VOLUMES", "LOGS", "IMAGES", "BACKUPS"}, rows
 }
 
 // requestDisk frees the space that the flags ask for, and returns the usage.

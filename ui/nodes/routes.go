@@ -14,6 +14,7 @@ func Register(s *web.Site) {
 	s.AddTemplates(pages)
 	s.Page("/cluster", showCluster)
 	s.Page("/nodes/{node}", showNode)
+	s.FormPage("/nodes/{node}/disk", showDisk)
 	s.Page("/nodes/{node}/drain", web.Needs("update-node", askDrainNode))
 	s.Action("/nodes/{node}/schedule", scheduleNode)
 	s.Page("/nodes/{node}/remove", web.Needs("remove-node", askRemoveNode))

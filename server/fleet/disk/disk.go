@@ -34,6 +34,8 @@ type Config struct {
 	Engine Engine
 	// Spaces returns the file systems that a node has reported.
 	Spaces func(cluster.NodeID) []cluster.Space
+	// LogLengths returns the total length of the stored log lines of each app. "" has those of paas.
+	LogLengths func(context.Context) (map[cluster.AppName]int64, error)
 	// TrimFiles deletes the files in Dir that nothing needs.
 	TrimFiles func(context.Context) error
 }

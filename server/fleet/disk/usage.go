@@ -17,7 +17,7 @@ import (
 // folder is a part of the data directory.
 type folder struct{ prefix, kind, cleanup string }
 
-// folders classifies files by their first match.
+// folders classifies files by their first match. Logs come first.
 var folders = []folder{
 	{"telemetry/logs/", "logs", "oldest first, at the quota or at 85% disk usage"},
 	{"telemetry/", "metrics and audit log", "after 30 days, and after 1 year"},
@@ -31,6 +31,7 @@ var folders = []folder{
 // measure returns the usage of this server's disks.
 func (m *Manager) measure(ctx context.Context) *api.DiskUsage {
 	usage := &api.DiskUsage{Space: m.spaces()}
+	owned := sizes{archives: map[cluster.ArchiveID]int64{}}
 	for _, f := range folders {
 		usage.Uses = append(usage.Uses, api.DiskUse{Kind: f.kind, Cleanup: f.cleanup})
 	}
@@ -40,15 +41,23 @@ func (m *Manager) measure(ctx context.Context) *api.DiskUsage {
 		}
 		if info, err := d.Info(); err == nil {
 			i := slices.IndexFunc(folders, func(f folder) bool { return strings.HasPrefix(path, f.prefix) })
-			usage.Uses[i].Bytes += min(info.Size(), info.Sys().(*syscall.Stat_t).Blocks*512) // it may be sparse
+			bytes := min(info.Size(), info.Sys().(*syscall.Stat_t).Blocks*512) // it may be sparse
+			usage.Uses[i].Bytes += bytes
+			if inside, ok := strings.CutPrefix(path, "backups/"); ok {
+				id, _, _ := strings.Cut(inside, "/")
+				owned.archives[cluster.ArchiveID(id)] += bytes
+			}
 		}
 		return nil
 	})
+	var logsErr error
+	owned.logs, logsErr = m.logSizes(ctx, usage.Uses[0].Bytes)
 	if m.config.Engine != nil {
 		m.engine.Lock()
 		defer m.engine.Unlock()
 		e, err := m.config.Engine.EngineUsage(ctx)
 		if usage.Problem = control.FailureText(err); err == nil {
+			owned.engine = e
 			usage.Uses = append(usage.Uses,
 				api.DiskUse{Kind: "Docker images", Bytes: e.ImageBytes, Cleanup: "--free, for those of earlier releases"},
 				api.DiskUse{Kind: "build cache", Bytes: e.CacheBytes, Cleanup: "--free; for other builds: docker builder prune"},
@@ -56,6 +65,11 @@ func (m *Manager) measure(ctx context.Context) *api.DiskUsage {
 				api.DiskUse{Kind: "volumes", Bytes: e.VolumeBytes, Cleanup: "only by you; see: paas volumes --all"})
 		}
 	}
+	if logsErr != nil && usage.Problem == "" {
+		usage.Problem = "logs are not divided by app, because the log store did not respond in time"
+	}
+	st := m.Store.State()
+	usage.Apps, usage.Replicas = owned.byApp(st, m.Self), owned.largestReplicas(st, m.Self)
 	slices.SortStableFunc(usage.Uses, func(a, b api.DiskUse) int { return cmp.Compare(b.Bytes, a.Bytes) })
 	return usage
 }
