@@ -27,15 +27,16 @@ type AlertTargetInfo struct {
 }
 
 // SetAlertTarget configures a target. Email uses the fields from To to Password; other kinds use URL.
+// Telegram needs To and Password instead, and takes the URL of another Bot API server. ntfy takes User and Password.
 type SetAlertTarget struct {
-	Kind cluster.TargetKind `json:"kind" doc:"webhook, slack, teams, alertmanager or email"`
+	Kind cluster.TargetKind `json:"kind" doc:"webhook, slack, teams, telegram, ntfy, alertmanager, email or heartbeat"`
 	URL  cluster.Redacted   `json:"url,omitempty" doc:"An http or https URL"`
-	To   string             `json:"to,omitempty" doc:"Recipient address"`
+	To   string             `json:"to,omitempty" doc:"Recipient address, or Telegram chat"`
 	From string             `json:"from,omitempty" doc:"Sender address; defaults to the recipient"`
 	SMTP string             `json:"smtp,omitempty" doc:"SMTP server as HOST:PORT, or as smtps://HOST:PORT for implicit TLS"`
-	User string             `json:"user,omitempty" doc:"SMTP user name"`
+	User string             `json:"user,omitempty" doc:"SMTP or ntfy user name"`
 	// Password is encrypted at rest, as is the URL.
-	Password cluster.Redacted `json:"password,omitempty"`
+	Password cluster.Redacted `json:"password,omitempty" doc:"Password, or the token of a Telegram bot or of ntfy"`
 	CA       string           `json:"ca,omitempty" doc:"CA certificates to trust instead of the system's, as PEM"`
 	Deploys  bool             `json:"deploys,omitempty" doc:"Also send a message for each successful deployment"`
 }

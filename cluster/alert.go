@@ -39,6 +39,9 @@ const (
 	TargetEmail        TargetKind = "email"        // SMTP
 	TargetAlertmanager TargetKind = "alertmanager" // API version 2
 	TargetTeams        TargetKind = "teams"        // an Adaptive Card, for a workflow of Microsoft Teams
+	TargetTelegram     TargetKind = "telegram"     // a message of a bot
+	TargetNtfy         TargetKind = "ntfy"         // a message to a topic
+	TargetHeartbeat    TargetKind = "heartbeat"    // a GET request every minute, and no alerts
 )
 
 const (
@@ -130,7 +133,8 @@ func (n TargetName) Validate() error {
 
 // Validate checks that k is a known kind.
 func (k TargetKind) Validate() error {
-	kinds := []TargetKind{TargetWebhook, TargetSlack, TargetEmail, TargetAlertmanager, TargetTeams}
+	kinds := []TargetKind{TargetWebhook, TargetSlack, TargetEmail, TargetAlertmanager, TargetTeams, TargetTelegram, TargetNtfy,
+		TargetHeartbeat}
 	if !slices.Contains(kinds, k) {
 		return Invalid("target_kind", "unknown channel kind %s", Quote(string(k))).Because("valid values: %v", kinds)
 	}
@@ -139,6 +143,9 @@ func (k TargetKind) Validate() error {
 
 // Severities returns all severities, most urgent first.
 func Severities() []Severity { return []Severity{SeverityCritical, SeverityWarning, SeverityInfo} }
+
+// GetsAlerts reports whether t is notified of alerts.
+func (t *AlertTarget) GetsAlerts() bool { return t.Kind != TargetHeartbeat }
 
 // Validate checks the target's fields.
 func (t *AlertTarget) Validate() error {
@@ -154,6 +161,10 @@ func (t *AlertTarget) Validate() error {
 	if t.Deploys && t.Kind == TargetAlertmanager {
 		return Invalid("target", "notification channel %s cannot get deploy messages", t.Name).
 			Because("Alertmanager accepts only alerts").WithoutFlag("deploys")
+	}
+	if t.Deploys && !t.GetsAlerts() {
+		return Invalid("target", "notification channel %s cannot get deploy messages", t.Name).
+			Because("a heartbeat has no content").WithoutFlag("deploys")
 	}
 	return ValidateLine("address", t.Shown)
 }
@@ -258,6 +269,8 @@ func (s *State) silenced(a *Alert, now time.Time) bool {
 func (s *State) PendingNotification(a *Alert, t *AlertTarget, now time.Time) NotificationKind {
 	told := a.Notified[t.Name]
 	switch {
+	case !t.GetsAlerts():
+		return NotifyNone
 	case a.Firing() && told == NotifyNone && !s.silenced(a, now):
 		return NotifyFiring
 	case a.Firing() || told == NotifyResolved:

@@ -77,6 +77,7 @@ const (
 	LevelLiveMoves          = 6 // VolumeCopy.Volumes, and nodes that can copy a volume in two passes
 	LevelOffers             = 6 // Node.Offers and VolumeLocation
 	LevelOrigins            = 6 // the state records who has set each setting, and what it refers to
+	LevelPushChannels       = 6 // TargetTelegram, TargetNtfy and TargetHeartbeat
 	LevelRunNumbers         = 6 // a one-off command keeps its number until its allocation is removed
 	LevelSizes              = 6 // small default reservations, measured memory, CPU limits and swap
 	LevelStoredFacts        = 6 // App.VolumeResets and Deployment.TrafficChange; before, only events have them

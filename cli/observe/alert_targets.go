@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -21,8 +22,9 @@ func alertTargetsVerb() *command.Verb {
 				Needs: command.NeedsServer, Run: listTargets, Examples: []string{"paas alerts targets list"}},
 			{Name: "add", Summary: "add a notification channel", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsServer, Run: addTarget,
-				About: "Specify one of --webhook, --slack, --teams, --alertmanager or --email. An existing channel with the\n" +
-					"same name is replaced. A webhook's signing key is shown only once.\n" +
+				About: "Specify one of --webhook, --slack, --teams, --telegram, --ntfy, --alertmanager, --email or\n" +
+					"--heartbeat. A channel with the same name is replaced. A webhook's signing key is shown only once.\n" +
+					"A heartbeat gets no alerts, but a request every minute, so that a monitor notices when they stop.\n" +
 					"For Discord, append /slack to its webhook URL. Chat messages list the alerts that fit into 1,900\n" +
 					"characters. An Alertmanager receives all firing alerts every minute, and drops them after 4 minutes\n" +
 					"without an update.\n" +
@@ -33,13 +35,18 @@ func alertTargetsVerb() *command.Verb {
 					&cli.StringFlag{Name: "slack",
 						Usage: "`URL`: Slack or Slack-compatible incoming webhook"},
 					&cli.StringFlag{Name: "teams", Usage: "`URL`: webhook of a Microsoft Teams workflow"},
+					&cli.StringFlag{Name: "telegram", Usage: "`CHAT`: Telegram chat ID or @CHANNEL; append :TOPIC for a forum"},
+					&cli.StringFlag{Name: "telegram-api", Usage: "`URL`: your own Telegram Bot API server"},
+					&cli.StringFlag{Name: "ntfy", Usage: "`URL`: ntfy topic, such as https://ntfy.sh/TOPIC"},
+					&cli.StringFlag{Name: "token-file", Usage: "`FILE`: read the Telegram or ntfy token from this file; - reads stdin"},
+					&cli.StringFlag{Name: "heartbeat", Usage: "`URL`: outside monitor that expects a request every minute"},
 					&cli.StringFlag{Name: "alertmanager", Usage: "`URL`: Prometheus Alertmanager to send alerts to"},
 					&cli.StringFlag{Name: "email", Usage: "`ADDRESS`: email recipient"},
 					&cli.StringFlag{Name: "smtp", Usage: "`HOST:PORT`: SMTP server; port 465 and smtps://HOST:PORT use implicit TLS"},
 					&cli.StringFlag{Name: "from", Usage: "`ADDRESS`: email sender; defaults to the recipient"},
-					&cli.StringFlag{Name: "user", Usage: "`NAME`: SMTP user name"},
+					&cli.StringFlag{Name: "user", Usage: "`NAME`: SMTP or ntfy user name"},
 					&cli.StringFlag{Name: "password-file",
-						Usage: "`FILE`: read the SMTP password from the first line of this file; - reads stdin"},
+						Usage: "`FILE`: read the password from the first line of this file; - reads stdin"},
 					&cli.StringFlag{Name: "ca", Usage: "`FILE`: trust only these CA certificates for the channel"},
 					&cli.BoolFlag{Name: "deploys", Usage: "also send a message for each successful deployment"},
 				}, Examples: []string{"paas alerts targets add ops --webhook https://alerts.example.com/hook",
@@ -81,18 +88,20 @@ func addTarget(ctx context.Context, in *command.Invocation) error {
 		Deploys: in.Bool("deploys")}
 	given := 0
 	for _, kind := range []cluster.TargetKind{cluster.TargetWebhook, cluster.TargetSlack, cluster.TargetTeams,
-		cluster.TargetAlertmanager, cluster.TargetEmail} {
+		cluster.TargetAlertmanager, cluster.TargetEmail, cluster.TargetTelegram, cluster.TargetNtfy, cluster.TargetHeartbeat} {
 		if value := in.String(string(kind)); value != "" {
 			given++
 			body.Kind = kind
-			if kind != cluster.TargetEmail {
+			if kind == cluster.TargetTelegram {
+				body.To, body.URL = value, cluster.Redacted(in.String("telegram-api"))
+			} else if kind != cluster.TargetEmail {
 				body.URL = cluster.Redacted(value)
 			}
 		}
 	}
 	if given != 1 {
 		return cluster.Invalid("target", "cannot add the notification channel").
-			Because("exactly one of --webhook, --slack, --teams, --alertmanager and --email is required").
+			Because("exactly one of --webhook, --slack, --teams, --telegram, --ntfy, --alertmanager, --email and --heartbeat is required").
 			WithHint("for example: paas alerts targets add ops --webhook https://alerts.example.com/hook")
 	}
 	if err := in.ReadCA(&body.CA); err != nil {
@@ -121,13 +130,16 @@ func addTarget(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// targetPassword reads the password of a mail server. It returns "" without --password-file.
+// targetPassword reads a password or token. It returns "" if no flag names a file.
 func targetPassword(in *command.Invocation) (cluster.Redacted, error) {
-	name := in.String("password-file")
+	name := cmp.Or(in.String("token-file"), in.String("password-file"))
 	if name == "" {
 		return "", nil
 	}
 	text, err := in.PasswordIn(name)
+	if err == nil && text == "" && in.IsSet("token-file") {
+		return "", cluster.Invalid("password", "the token is empty").WithHint("put it on the first line of the file")
+	}
 	if err == nil && text == "" {
 		return "", cluster.Invalid("password", "the password is empty").
 			WithHint("omit --password-file if the SMTP server does not require a password")

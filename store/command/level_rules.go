@@ -163,6 +163,9 @@ var levelRules = []levelRule{
 		return anyValue(c.Processes, func(p cluster.Process) bool { return p.Dynamic }) ||
 			c.Origin != nil && anyValue(c.Origin.Declared, cluster.ManualSettings.NeedsLevelSizes)
 	}),
+	needs(cluster.LevelPushChannels, func(c SetAlertTarget) bool {
+		return slices.Contains([]cluster.TargetKind{cluster.TargetTelegram, cluster.TargetNtfy, cluster.TargetHeartbeat}, c.Target.Kind)
+	}),
 	needs(cluster.LevelTaskResults, func(c AdvanceTask) bool { return len(c.Checkpoint) > 0 || c.Discard }),
 	needs(cluster.LevelTaskResults, func(c CancelTask) bool { return c.Interrupt }),
 	needs(cluster.LevelTaskResults, func(c EndCopy) bool { return c.IfIncomplete }),

@@ -59,13 +59,14 @@ func showAlerts(ctx context.Context, v *web.Visit) (*web.View, error) {
 		p.Heading = humanize.Capital(humanize.Count(n, "alert is firing", "alerts are firing"))
 	}
 	p.Line = "No notification channels yet."
-	if n := len(p.Targets); n > 0 {
+	notified := slices.DeleteFunc(slices.Clone(p.Targets), func(t api.AlertTargetInfo) bool { return !t.GetsAlerts() })
+	if n := len(notified); n > 0 {
 		p.Line = humanize.Capital(humanize.Count(n, "channel is", "channels are")) + " notified when an alert fires or resolves."
 	}
 	p.Rules, p.Silences = all.Rules, silencesOf(all.Silences, "")
 	for i := range all.Alerts {
 		p.Alerts = append(p.Alerts,
-			firingAlert{all.Alerts[i], notifiedTargets(&all.Alerts[i], p.Targets), cluster.LabelText(all.Alerts[i].Labels)})
+			firingAlert{all.Alerts[i], notifiedTargets(&all.Alerts[i], notified), cluster.LabelText(all.Alerts[i].Labels)})
 	}
 	p.Recent = events.Items
 	slices.Reverse(p.Recent)

@@ -12,14 +12,15 @@ import (
 // repeatResolvedFor is how long a resolved alert is repeated, as Alertmanager's API asks of its clients.
 const repeatResolvedFor = 5 * time.Minute
 
-// repeatState records what an Alertmanager has received from this server. It is not in the cluster's state: under a
-// new leader, a resolved alert that Alertmanager missed expires on its own.
+// repeatState records what an Alertmanager or a heartbeat URL has received from this server. It is not in the cluster's
+// state: under a new leader, a resolved alert that Alertmanager missed expires on its own.
 type repeatState struct {
 	sentAt   time.Time
 	resolved []*cluster.Alert // newest first
 }
 
-// due returns the pending notifications, and an empty one for each Alertmanager whose alerts must be repeated.
+// due returns the pending notifications, and an empty one for each Alertmanager whose alerts must be repeated, and
+// for each heartbeat that is due.
 func (n *notifier) due(st *cluster.State, now time.Time) []scheduler.Notification {
 	all := withDeployTargets(st, scheduler.PendingNotifications(st, now), now)
 	n.mu.Lock()
@@ -28,14 +29,19 @@ func (n *notifier) due(st *cluster.State, now time.Time) []scheduler.Notificatio
 		r := n.repeats[t.Name]
 		pending := slices.ContainsFunc(all, func(x scheduler.Notification) bool { return x.Target.Name == t.Name })
 		// Half a step of tolerance keeps the interval from growing by a whole step.
-		if t.Kind != cluster.TargetAlertmanager || pending || now.Sub(r.sentAt) < notify.RepeatInterval-alertsEvery/2 {
+		if !repeats(t) || pending || now.Sub(r.sentAt) < notify.RepeatInterval-alertsEvery/2 {
 			continue
 		}
-		if len(notifiedAlerts(st, t.Name))+len(r.recent(now)) > 0 {
+		if t.Kind == cluster.TargetHeartbeat || len(notifiedAlerts(st, t.Name))+len(r.recent(now)) > 0 {
 			all = append(all, scheduler.Notification{Target: t})
 		}
 	}
 	return all
+}
+
+// repeats reports whether t expects a request every notify.RepeatInterval.
+func repeats(t *cluster.AlertTarget) bool {
+	return t.Kind == cluster.TargetAlertmanager || t.Kind == cluster.TargetHeartbeat
 }
 
 // recent returns the resolved alerts that are still repeated at now.

@@ -35,7 +35,7 @@ type notifier struct {
 
 	mu      sync.Mutex
 	retries map[cluster.TargetName]*retryState // guarded by mu
-	repeats map[cluster.TargetName]repeatState // of Alertmanagers; guarded by mu
+	repeats map[cluster.TargetName]repeatState // of Alertmanagers and heartbeats; guarded by mu
 }
 
 // retryState is the delivery and backoff state of one target.
@@ -86,7 +86,7 @@ func (n *notifier) end(t *cluster.AlertTarget, err error, now time.Time) {
 	}
 	w.busy, w.lastError = false, err.Error()
 	longest := maxRetryDelay
-	if t.Kind == cluster.TargetAlertmanager { // its alerts expire without updates
+	if repeats(t) {
 		longest = notify.RepeatInterval
 	}
 	w.failures++
@@ -144,7 +144,7 @@ func (n *notifier) sendPending(ctx context.Context, news scheduler.Notification)
 	defer cancel()
 	st := n.Store.State()
 	l := n.notification(st, news.Begun, news.Ended)
-	if news.Target.Kind == cluster.TargetAlertmanager {
+	if repeats(news.Target) {
 		all := n.withRepeats(st, news.Target.Name, l)
 		_, err := n.send(ctx, news.Target, all)
 		if err == nil {

@@ -113,3 +113,14 @@ func TestLargeNotificationIsSentInParts(t *testing.T) {
 		}
 	}
 }
+
+func TestAHeartbeatIsDueEveryMinuteAndGetsNoAlerts(t *testing.T) {
+	requests := make(chan string, 10)
+	n := withTarget(t, cluster.TargetHeartbeat, func(_ http.ResponseWriter, r *http.Request) { requests <- r.Method })
+	first := deliverDue(t, n, 0)
+	fire(t, n, 1)
+	got := []int{first, deliverDue(t, n, 30*time.Second), deliverDue(t, n, time.Minute)}
+	if !slices.Equal(got, []int{1, 0, 1}) || len(requests) != 2 {
+		t.Errorf("%v were due, and %d arrived", got, len(requests))
+	}
+}

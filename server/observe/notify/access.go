@@ -21,11 +21,12 @@ type Access struct {
 	URL string `json:"url,omitempty"`
 	// Key signs webhook requests.
 	Key string `json:"key,omitempty"`
-	// To and From are e-mail addresses. SMTP is the mail server; see parseMailServer.
+	// To and From are e-mail addresses. SMTP is the mail server; see parseMailServer. For Telegram, To is the chat.
 	To   string `json:"to,omitempty"`
 	From string `json:"from,omitempty"`
 	SMTP string `json:"smtp,omitempty"`
 	// User and Password authenticate to the mail server. Without a User, authentication is skipped.
+	// Password is also the token of Telegram or ntfy.
 	User     string `json:"user,omitempty"`
 	Password string `json:"password,omitempty"`
 	// CA holds the trusted CA certificates as PEM. If empty, the host's roots are used.
@@ -54,9 +55,19 @@ func (a *Access) Check(kind cluster.TargetKind) (shown string, err error) {
 		return "", cluster.Invalid("ca", "the channel's CA certificate is not valid").
 			Because("it must be a PEM certificate of at most %d KiB", maxCA>>10)
 	}
-	if kind == cluster.TargetEmail {
+	switch kind {
+	case cluster.TargetEmail:
 		return a.checkMail()
+	case cluster.TargetTelegram:
+		return a.checkTelegram()
+	case cluster.TargetNtfy:
+		return a.checkNtfy()
 	}
+	return a.checkURL(kind)
+}
+
+// checkURL validates an Access that has nothing but a URL.
+func (a *Access) checkURL(kind cluster.TargetKind) (shown string, err error) {
 	if a.To+a.From+a.SMTP+a.User+a.Password != "" {
 		return "", cluster.Invalid("target", "a %s channel does not use email settings", kind).
 			WithFix("for email", "paas alerts targets add NAME --email ADDRESS --smtp HOST:PORT")

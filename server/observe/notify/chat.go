@@ -47,15 +47,18 @@ var (
 // Slack's format, but also read Markdown and bare mentions. The three have no common escape, and may drop invisible
 // characters, so those signs become their full-width forms.
 func escapeChat(line string) string {
+	line = linkTargetRE().ReplaceAllString(escapeMentions(line), "］$1")
+	return strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(line)
+}
+
+func escapeMentions(line string) string {
 	line = strings.Join(strings.Fields(line), " ") // a line of its own could define a link
-	line = atSignRE().ReplaceAllStringFunc(line, func(at string) string {
+	return atSignRE().ReplaceAllStringFunc(line, func(at string) string {
 		if at == "@" || strings.Contains(at, "@everyone") || strings.Contains(at, "@here") { // Discord finds these within words
 			return strings.Replace(at, "@", "＠", 1)
 		}
 		return at
 	})
-	line = linkTargetRE().ReplaceAllString(line, "］$1")
-	return strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(line)
 }
 
 // teamsMessage returns an Adaptive Card, the only body that a Teams workflow posts. A TextRun is not read as Markdown.

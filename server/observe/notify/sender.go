@@ -34,6 +34,12 @@ func (s *Sender) Send(ctx context.Context, kind cluster.TargetKind, a Access, l 
 		return s.post(ctx, a, l.At, l.slackMessage())
 	case cluster.TargetTeams:
 		return s.post(ctx, a, l.At, l.teamsMessage())
+	case cluster.TargetTelegram:
+		return s.telegram(ctx, a, l)
+	case cluster.TargetNtfy:
+		return s.ntfy(ctx, a, l)
+	case cluster.TargetHeartbeat:
+		return s.heartbeat(ctx, a)
 	case cluster.TargetAlertmanager:
 		a.URL = strings.TrimSuffix(a.URL, "/") + "/api/v2/alerts"
 		return s.post(ctx, a, l.At, l.alertmanagerAlerts())
@@ -57,17 +63,33 @@ func MayBeTooLarge(err error) bool {
 }
 
 func (s *Sender) post(ctx context.Context, a Access, at time.Time, content any) (string, error) {
+	req, err := jsonRequest(ctx, a, at, content)
+	if err != nil {
+		return "", err
+	}
+	return s.do(req, a)
+}
+
+// errBadURL replaces errors that would repeat the URL.
+var errBadURL = errors.New("its URL is not valid")
+
+func jsonRequest(ctx context.Context, a Access, at time.Time, content any) (*http.Request, error) {
 	body, err := json.Marshal(content)
 	if err != nil {
-		return "", fmt.Errorf("encode alerts: %w", err)
+		return nil, fmt.Errorf("encode alerts: %w", err)
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, a.URL, bytes.NewReader(body))
 	if err != nil {
-		return "", errors.New("its URL is not valid")
+		return nil, errBadURL
 	}
 	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set("User-Agent", "paas")
 	outgoing.Sign(req.Header, a.Key, at, body)
+	return req, nil
+}
+
+// do sends a request, and returns the status and the start of the response without the secrets.
+func (s *Sender) do(req *http.Request, a Access, secrets ...string) (string, error) {
+	req.Header.Set("User-Agent", "paas")
 	transport := s.guard.Transport(&http.Transport{TLSClientConfig: a.tlsConfig(), DisableKeepAlives: true,
 		ForceAttemptHTTP2: true}, dialTimeout)
 	client := &http.Client{Transport: transport,
@@ -81,7 +103,12 @@ func (s *Sender) post(ctx context.Context, a Access, at time.Time, content any) 
 		return "", outgoing.Explain(err)
 	}
 	defer resp.Body.Close()
-	said, _ := io.ReadAll(io.LimitReader(resp.Body, 200)) // only the status decides success
+	const shownBytes = 200
+	said, _ := io.ReadAll(io.LimitReader(resp.Body, shownBytes+maxURL)) // only the status decides success
+	for _, secret := range secrets {
+		said = bytes.ReplaceAll(said, []byte(secret), bytes.Repeat([]byte("*"), len(secret)))
+	}
+	said = said[:min(len(said), shownBytes)]
 	answer := strings.TrimSpace(resp.Status + " " + outgoing.Excerpt(string(said)))
 	if resp.StatusCode/100 != 2 {
 		return "", &statusError{resp.StatusCode, answer}

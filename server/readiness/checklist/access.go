@@ -31,7 +31,9 @@ func hasPublicDomain(st *cluster.State) bool {
 func checkNotifications(st *cluster.State) *api.ChecklistItem {
 	var names []cluster.TargetName
 	for t := range st.AlertTargets() {
-		names = append(names, t.Name)
+		if t.GetsAlerts() {
+			names = append(names, t.Name)
+		}
 	}
 	if len(names) > 0 {
 		return done("alerts are sent to " + list(names))
