@@ -13,7 +13,7 @@ import (
 type DatabaseService interface {
 	// CreateService returns when the database accepts connections. If it never starts, nothing is left behind.
 	CreateService(ctx context.Context, in CreateService, report func(Progress)) (*DeployResult, error)
-	// ScaleService restarts a service with another plan or connection limit. The result has no release if it has those.
+	// ScaleService changes the size or the settings of a service. The result has a release only if the service restarts.
 	ScaleService(ctx context.Context, name cluster.AppName, in ScaleService) (*DeployResult, error)
 	// ServiceURL returns the URL with the password, and records an audit event.
 	ServiceURL(ctx context.Context, name cluster.AppName) (*ServiceURL, error)
@@ -44,6 +44,12 @@ type CreateService struct {
 	Extensions  []string `json:"extensions,omitempty" maxItems:"20" doc:"Extensions to install: pgvector, postgis"`
 	Connections int      `json:"connections,omitempty" doc:"Connection limit; by default that of the plan"`
 
+	Settings map[string]string `json:"settings,omitempty" doc:"Settings of the database server, such as work_mem"`
+
+	// Inherited has the settings of an original, which apply as far as they fit the plan. Only the server sets it.
+	Inherited map[string]string `json:"-"`
+	// CPUMilli is like that of ScaleService. Only the server sets it.
+	CPUMilli int64 `json:"-"`
 	// Parent is the review app or test app that the database belongs to. Only the server sets it.
 	Parent cluster.AppName `json:"-"`
 	// Project is the Compose service that the database is. Only the server sets it.
@@ -85,10 +91,14 @@ type UpgradeService struct {
 	Extensions []string `json:"extensions,omitempty" maxItems:"20" doc:"Extensions to add with the action extend"`
 }
 
-// ScaleService names a plan, a connection limit, or both.
+// ScaleService has at least one change.
 type ScaleService struct {
-	Plan        string `json:"plan,omitempty"`
+	Plan        string `json:"plan,omitempty" doc:"Name of a plan, or a memory size such as 768M"`
 	Connections *int   `json:"connections,omitempty" doc:"Connection limit; 0 restores that of the plan"`
+
+	Settings map[string]string `json:"settings,omitempty" doc:"Settings of the database server to change; an empty value restores the default"`
+	// CPUMilli is the CPU reservation; 0 keeps it. Only the server sets it, for AdjustProcess.
+	CPUMilli int64 `json:"-"`
 }
 
 type scaleServiceInput struct {
@@ -126,7 +136,7 @@ var (
 	createServiceRoute = rest.Declare[withBody[CreateService], Progress]("POST /v1/services", "create-service",
 		"Create and start a database", rest.OnCluster(cluster.RoleDeveloper))
 	scaleServiceRoute = rest.Declare[scaleServiceInput, *DeployResult]("POST /v1/apps/{app}/plan", "scale-service",
-		"Change a database's plan or connection limit", rest.OnApp(cluster.RoleDeveloper))
+		"Change a database's plan, connection limit or settings", rest.OnApp(cluster.RoleDeveloper))
 )
 
 func addDatabaseRoutes(t *rest.Table, s DatabaseService) {

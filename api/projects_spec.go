@@ -126,6 +126,8 @@ type ServiceDatabase struct {
 	Standby    string   `json:"standby,omitempty" enum:"async,sync,off"`
 	Cache      bool     `json:"cache,omitempty"`
 	Extensions []string `json:"extensions,omitempty"`
+	// Settings are those of the database server.
+	Settings map[string]string `json:"settings,omitempty"`
 	// Reuse starts a new database on the data that an earlier one of its name has left.
 	Reuse bool `json:"reuse,omitempty"`
 }

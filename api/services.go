@@ -43,6 +43,7 @@ type Services struct {
 	VolumeFiles  VolumeFileService
 	Links        LinkService
 	Databases    DatabaseService
+	Tuning       DatabaseSettingsService
 	Backups      BackupService
 	Events       EventService
 	Changes      ChangeService
@@ -187,5 +188,6 @@ func addDataRoutes(t *rest.Table, s *Services) {
 	addLinkRoutes(t, s.Links)
 	addPortRoutes(t, s.Ports)
 	addDatabaseRoutes(t, s.Databases)
+	addDatabaseSettingsRoutes(t, s.Tuning)
 	addBackupRoutes(t, s.Backups)
 }

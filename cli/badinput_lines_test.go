@@ -103,6 +103,7 @@ var goodLines = map[string][]string{
 	"backup storage set": {"http://127.0.0.1", "--key-id=id", "--secret=hunter2"}, "backup storage remove": {},
 	"backup storage key": {},
 	"databases scale":    {"db", "--plan=tiny"}, "databases upgrade": {"db"}, "databases export": {"db", "file"},
+	"databases config": {"db"},
 	"databases import": {"db", "file"}, "databases destroy": {"db", "--confirm=db"},
 	"telemetry-stores": {"--memory=1"},
 	"users":            {}, "users list": {}, "users invite": {"maria", "--role=developer"},

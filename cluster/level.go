@@ -72,6 +72,7 @@ const (
 // The features of level 6.
 const (
 	LevelCauses             = 6 // events have arguments, and failures have their causes as data
+	LevelDatabaseSettings   = 6 // the settings of a Service, and databases of any memory size or with a CPU reservation
 	LevelIncrementalBackups = 6 // full backups are chunks, servers only cache the bucket, nodes send changed files
 	LevelInheritPatterns    = 6 // patterns in ReviewSettings.Inherit, and Project.Inherited
 	LevelLiveMoves          = 6 // VolumeCopy.Volumes, and nodes that can copy a volume in two passes

@@ -47,6 +47,8 @@ type Owned struct {
 	Mounts    []string      `json:"mounts,omitempty"`
 	Volumes   []VolumeName  `json:"volumes,omitempty"`
 	Autoscale []ProcessType `json:"autoscale,omitempty"`
+	// Settings are the names of a database's settings.
+	Settings []string `json:"settings,omitempty"`
 }
 
 // HasPort reports whether the file has opened p.

@@ -18,6 +18,11 @@ type Service struct {
 	Swapped bool `json:"swapped,omitempty"`
 	// Extensions are installed on top of the official image, sorted. None is ever removed, because data may need it.
 	Extensions []string `json:"extensions,omitempty"`
+	// Settings are the settings of the database server that the leader applies without a restart.
+	Settings map[string]string `json:"settings,omitempty"`
+	// StartSettings are those that need a restart. Releases own them, so that a failed rollout reverts them. This is a copy
+	// from the current release, for the next one and for restores.
+	StartSettings map[string]string `json:"start_settings,omitempty"`
 }
 
 // PoolExtension is the extension that runs a connection pool.
@@ -27,6 +32,8 @@ const PoolExtension = "pgbouncer"
 // up a kind that it does not know, nor start the pool in a new release.
 func (s Service) Level() int {
 	switch {
+	case len(s.Settings)+len(s.StartSettings) > 0:
+		return LevelDatabaseSettings
 	case s.Kind == "mysql" || s.Kind == "mongodb":
 		return LevelMoreKinds
 	case slices.Contains(s.Extensions, PoolExtension):

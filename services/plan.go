@@ -18,6 +18,8 @@ type Plan struct {
 	MemoryBytes int64
 	// Connections is the connection limit; 0 means the default for the memory. See Recipe.WithConnections.
 	Connections int
+	// CPUMilli is the CPU reservation, which is also the weight; 0 means none, and the default weight.
+	CPUMilli int64
 }
 
 // DefaultPlan is the plan of a service for which none is chosen.
@@ -35,6 +37,9 @@ func (p Plan) String() string { return p.Describe().Display }
 
 // Describe names the plan and its memory: "small (512 MiB)".
 func (p Plan) Describe() format.Value {
+	if p.IsCustom() {
+		return format.Same(format.Memory(p.MemoryBytes))
+	}
 	text := fmt.Sprintf("%s (%d M", p.Name, p.MemoryBytes>>20)
 	if p.MemoryBytes >= 1<<30 {
 		text = fmt.Sprintf("%s (%d G", p.Name, p.MemoryBytes>>30)
@@ -55,22 +60,55 @@ func Plans() string {
 	return strings.Join(all, ", ")
 }
 
-// FindPlan returns the named plan; "" means DefaultPlan. An unknown name is an error of KindInvalid.
+// FindPlan returns the named plan; "" means DefaultPlan. A memory size such as 768M is a name too. An unknown name
+// is an error of KindInvalid.
 func FindPlan(name string) (Plan, error) {
 	for _, p := range plans {
 		if p.Name == cmp.Or(name, DefaultPlan) {
 			return p, nil
 		}
 	}
-	return Plan{}, cluster.Invalid("plan", "unknown plan").WithHint("choose one of: " + Plans())
+	if bytes, ok := cluster.ParseBytes(name); ok {
+		if bytes < plans[0].MemoryBytes || bytes > maxPlanBytes {
+			return Plan{}, cluster.Invalid("plan", "a database cannot have %s of memory", name).
+				Because("the range is %s to %s", format.Memory(plans[0].MemoryBytes), format.Memory(maxPlanBytes)).
+				WithFix("for example", "paas databases scale NAME --plan 768M")
+		}
+		return PlanWith(bytes), nil
+	}
+	return Plan{}, cluster.Invalid("plan", "unknown plan").WithHint("choose one of: " + Plans() + ", or a size such as 768M")
+}
+
+// maxPlanBytes is the same limit as that of an app's memory.
+const maxPlanBytes = 4 << 40
+
+// PlanWith returns the plan with an amount of memory, rounded down to MiB. Its size is its name unless it has another.
+func PlanWith(memoryBytes int64) Plan {
+	mib := memoryBytes >> 20
+	if i := slices.IndexFunc(plans, func(p Plan) bool { return p.MemoryBytes>>20 == mib }); i >= 0 {
+		return plans[i]
+	}
+	if mib%1024 == 0 {
+		return Plan{Name: fmt.Sprintf("%dG", mib>>10), MemoryBytes: mib << 20}
+	}
+	return Plan{Name: fmt.Sprintf("%dM", mib), MemoryBytes: mib << 20}
+}
+
+// IsCustom reports whether p is named by its size.
+func (p Plan) IsCustom() bool {
+	_, isSize := cluster.ParseBytes(p.Name)
+	return isSize
 }
 
 // PlanOf returns the plan with which a release of a service runs.
 func PlanOf(s cluster.Service, release *cluster.Release) Plan {
 	process := release.Processes[s.Process()]
 	plan := Plan{Name: "other", MemoryBytes: process.MemoryBytes}
-	if i := slices.IndexFunc(plans, func(p Plan) bool { return p.MemoryBytes == process.MemoryBytes }); i >= 0 {
-		plan = plans[i]
+	if process.MemoryBytes >= plans[0].MemoryBytes {
+		plan = PlanWith(process.MemoryBytes)
+	}
+	if process.CPUReserved {
+		plan.CPUMilli = process.CPUMilli
 	}
 	plan.Connections, _ = strconv.Atoi(option(process, connectionsOption)) // 0 without the option
 	return plan
@@ -104,5 +142,6 @@ func (r *Recipe) Plans() []Plan {
 
 // Size returns a process that takes as much room as a database with the plan.
 func (p Plan) Size() *cluster.Process {
-	return &cluster.Process{MemoryBytes: p.MemoryBytes, CPUMilli: cluster.DefaultCPUMilli}
+	return &cluster.Process{MemoryBytes: p.MemoryBytes, CPUMilli: cmp.Or(p.CPUMilli, cluster.DefaultCPUMilli),
+		CPUReserved: p.CPUMilli != 0}
 }

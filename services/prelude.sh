@@ -37,6 +37,23 @@ read_role() {
 }
 # share replaces a small file that the supervisor and the leader's shell pass news in.
 share() { echo "$2" >"$shared-$1.$BASHPID"; mv "$shared-$1.$BASHPID" "$shared-$1"; }
+# read_settings reads the input of ApplySettings. It sets $wanted to the new text of the file of settings, and $changed to
+# the values of those that differ from the file or are among its arguments.
+read_settings() {
+  local name origin value old=
+  declare -gA changed=()
+  wanted=
+  [ ! -e "$state.settings" ] || old=$(<"$state.settings")
+  while read -r name origin value; do
+    if [ "$origin" = user ]; then
+      wanted+=$'\n'"$name '$value'"
+      [[ $old = *$'\n'"$name '$value'"* ]] || changed[$name]=$value
+    elif [[ $old = *$'\n'"$name "* ]]; then
+      changed[$name]=$value
+    fi
+    [[ " $* " != *" $name "* ]] || changed[$name]=$value
+  done
+}
 # Recipes may override these: the title of processes that only send the log, and whether commits wait for the standby.
 sender=
 stalled() { false; }

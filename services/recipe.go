@@ -3,6 +3,7 @@ package services
 import (
 	"embed"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -52,6 +53,10 @@ type Recipe struct {
 	ReservedConnections int
 	// Extensions can be installed on top of the official image.
 	Extensions map[string]Extension
+	// Settings are those that users can change. ManagedSettings has patterns for the names of those on which backups,
+	// replication or logins depend. LocalChange follows the name of a setting that a client has changed.
+	Settings                     map[string]Setting
+	ManagedSettings, LocalChange string
 	// Users alternate when the password is rotated. A single user has two passwords during the rotation.
 	Users []string
 	// MemberLogins is set if a standby does not replicate logins from its primary.
@@ -101,7 +106,7 @@ var recipes = sync.OnceValues(func() (all []*Recipe, err error) {
 	return all, nil
 })
 
-// include adds the shared scripts, and puts their common part before the recipe's own.
+// include adds the shared scripts and settings, and puts their common part before the recipe's own.
 func (r *Recipe) include() error {
 	if r.Include == "" {
 		return nil
@@ -111,6 +116,7 @@ func (r *Recipe) include() error {
 		return err
 	}
 	r.Common = shared.Common + r.Common
+	r.Settings, r.ManagedSettings = shared.Settings, shared.ManagedSettings
 	for name, script := range shared.Scripts {
 		for term, text := range r.Terms {
 			script = strings.ReplaceAll(script, "{{"+term+"}}", text)
@@ -196,8 +202,8 @@ const (
 // Release returns the process table and the rollout of a service.
 func (r *Recipe) Release(s cluster.Service, plan Plan) (map[cluster.ProcessType]cluster.Process, cluster.Rollout) {
 	process := cluster.Process{Command: r.shell(s, supervisorOf(s), r.arguments(s, plan)...), Port: r.Port,
-		MemoryBytes: plan.MemoryBytes,
-		StopGrace:   failover.StopTime, Check: cluster.Check{Kind: cluster.CheckTCP, Boot: copyTime}}
+		MemoryBytes: plan.MemoryBytes, CPUMilli: plan.CPUMilli, CPUReserved: plan.CPUMilli != 0,
+		StopGrace: failover.StopTime, Check: cluster.Check{Kind: cluster.CheckTCP, Boot: copyTime}}
 	processes := map[cluster.ProcessType]cluster.Process{s.Process(): process}
 	if r.Has(Follow) {
 		processes[s.Standby()] = process
@@ -219,6 +225,9 @@ func (r *Recipe) arguments(s cluster.Service, plan Plan) []string {
 	}
 	if len(s.Extensions) > 0 {
 		args = append(args, extensionsOption+strings.Join(s.Extensions, ","))
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.StartSettings)) {
+		args = append(args, cluster.StartSettingPrefix+name+"="+s.StartSettings[name])
 	}
 	return args
 }

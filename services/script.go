@@ -41,6 +41,12 @@ const (
 
 	AddDatabases Script = "add_databases" // creates those databases of its arguments that do not exist, for apps
 
+	// ApplySettings gives a running server the settings of Recipe.SettingsInput, and saves them for its next start. It
+	// skips those that it has applied before, unless they are among its arguments.
+	ApplySettings Script = "apply_settings"
+	// ShowSettings prints lines "NAME ORIGIN VALUE". ORIGIN is local or ignored after a client's change, and else normal.
+	ShowSettings Script = "show_settings"
+
 	Commit Script = "commit" // commits a write that changes no data of apps
 
 	// WatchLocks prints "table ID NAME" for each table. Until its input ends, it then prints "held MILLISECONDS LOCK…"

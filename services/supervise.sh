@@ -2,6 +2,8 @@
 # primary whose lease has expired. The fence uses only builtins, so it acts first when a paused host resumes.
 memory=$1 connections=${2:-} child= ending= stopping= confirming= idle= writes= held= suspended= refused=
 role= extension=0 mode=sync tick=0
+start_settings=()
+for option; do [[ $option != set:* ]] || start_settings+=("${option#set:}"); done
 trap ending=yes INT TERM
 exec 9<> <(:) # reading it only waits
 clock

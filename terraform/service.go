@@ -35,7 +35,7 @@ func newService() resource.Resource {
 			"name":       required("A new name renames the database."),
 			"kind":       required("One of " + strings.Join(services.Kinds(), ", ") + ". It cannot be changed."),
 			"version":    sticky(optional("The major version. Change it with paas databases upgrade.")),
-			"plan":       sticky(optional("One of " + services.Plans() + ". A change restarts the database.")),
+			"plan":       sticky(optional("One of " + services.Plans() + ", or a size such as 768M. A change restarts the database.")),
 			"standby":    optional("async or sync; by default there is none."),
 			"extensions": schema.SetAttribute{Optional: true, ElementType: types.StringType, Description: "pgvector or postgis."},
 			"reuse_data": schema.BoolAttribute{Optional: true, Description: "Start with the data of a destroyed database of this name."},
@@ -130,7 +130,10 @@ func readService(ctx context.Context, s *session, m *serviceModel) error {
 		return invalid("%s is not a database", app.Name).WithHint("use the resource paas_app")
 	}
 	m.Name, m.Kind, m.Version = app.Name, types.StringValue(app.Service.Kind), types.StringValue(app.Service.Version)
-	m.Plan = types.StringValue(services.PlanOf(*app.Service, new(value(app.Release))).Name)
+	plan := services.PlanOf(*app.Service, new(value(app.Release)))
+	if named, _ := services.FindPlan(m.Plan.ValueString()); m.Plan.ValueString() == "" || named.Name != plan.Name { // 1024M is 1G
+		m.Plan = types.StringValue(plan.Name)
+	}
 	if len(m.Extensions)+len(app.Service.Extensions) > 0 {
 		m.Extensions = app.Service.Extensions
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 func planFlag() cli.Flag {
-	return &cli.StringFlag{Name: "plan", Usage: "`PLAN`: database size: " + services.Plans()}
+	return &cli.StringFlag{Name: "plan", Usage: "`PLAN`: memory size such as 768M, or " + services.Plans()}
 }
 
 func syncFlag() cli.Flag {

@@ -2,6 +2,8 @@ package storage
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -56,7 +58,7 @@ func (s service) chosenDatabase(in *command.Invocation) (string, error) {
 	}
 }
 
-// optionFields returns the lines about a service's connection limit and extensions.
+// optionFields returns the lines about a service's connection limit, extensions and settings.
 func (s service) optionFields() (fields [][2]string) {
 	if s.Release != nil && s.recipe.LimitsConnections {
 		limit := services.PlanOf(*s.Service, s.Release).ConnectionLimit()
@@ -64,6 +66,9 @@ func (s service) optionFields() (fields [][2]string) {
 	}
 	if len(s.Service.Extensions) > 0 {
 		fields = append(fields, [2]string{"Extensions", strings.Join(s.Service.Extensions, ", ")})
+	}
+	if names := slices.Sorted(maps.Keys(s.Service.AllSettings())); len(names) > 0 {
+		fields = append(fields, [2]string{"Settings", strings.Join(names, ", ") + "; see: paas databases config " + string(s.Name)})
 	}
 	return fields
 }

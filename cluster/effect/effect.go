@@ -21,7 +21,7 @@ const (
 	EndangersData  Kind = "endangers-data"  // its data has lost its scheduled backups or a generated secret
 	Destroys       Kind = "destroys"        // it is gone, or one of its volumes is
 	Leaves         Kind = "leaves"          // it no longer belongs to its project
-	Resizes        Kind = "resizes"         // it is a database with another plan or standby
+	Resizes        Kind = "resizes"         // it is a database with another plan, standby or setting
 	Extends        Kind = "extends"         // it has joined a project, or is linked to an app outside of it
 	Crosses        Kind = "crosses"         // it shares an app or a database with another environment
 	Regresses      Kind = "regresses"       // it runs code that was rolled back

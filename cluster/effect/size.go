@@ -1,14 +1,16 @@
 package effect
 
 import (
+	"strings"
+
 	"paas/cluster"
 	"paas/cluster/format"
 )
 
-// compareSize finds a database that has another plan or standby. A plan is identified by its memory.
+// compareSize finds a database that has another plan, standby or setting. A plan is identified by its memory.
 func (c appChange) compareSize() {
 	db := c.now.app.Service
-	if db == nil || c.was.app.Current == 0 {
+	if db == nil || c.was.app.Service == nil || c.was.app.Current == 0 {
 		return
 	}
 	resized := func(subject, was, now string) {
@@ -19,6 +21,9 @@ func (c appChange) compareSize() {
 	memory := func(s side) string { return format.Memory(s.release.Processes[db.Process()].MemoryBytes) }
 	resized("plan", memory(c.was), memory(c.now))
 	resized("standby", c.was.standby(), c.now.standby())
+	if changes := c.was.app.Service.InRelease(c.was.release).SettingChanges(db.InRelease(c.now.release)); changes != nil {
+		c.add(Resizes, "settings", "changes the settings of database %s: %s", c.name, strings.Join(changes, ", "))
+	}
 }
 
 // standby returns the mode of the database's standby. One that is being removed counts as gone.

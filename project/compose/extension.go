@@ -81,13 +81,14 @@ type publicPort struct {
 }
 
 type managed struct {
-	Kind       string          `json:"kind"`
-	Version    json.RawMessage `json:"version"`
-	Plan       string          `json:"plan"`
-	Standby    json.RawMessage `json:"standby"`
-	Cache      bool            `json:"cache"`
-	Extensions []string        `json:"extensions"`
-	Reuse      bool            `json:"reuse"`
+	Kind       string                     `json:"kind"`
+	Version    json.RawMessage            `json:"version"`
+	Plan       string                     `json:"plan"`
+	Standby    json.RawMessage            `json:"standby"`
+	Cache      bool                       `json:"cache"`
+	Extensions []string                   `json:"extensions"`
+	Reuse      bool                       `json:"reuse"`
+	Settings   map[string]json.RawMessage `json:"settings"`
 	off        bool
 }
 
@@ -210,6 +211,12 @@ func (s *service) readManaged() {
 	}
 	db.Kind, db.Version, db.Plan, db.Cache = cmp.Or(m.Kind, db.Kind), cmp.Or(scalar(m.Version), db.Version), m.Plan, m.Cache
 	db.Extensions, db.Reuse = append(db.Extensions, m.Extensions...), m.Reuse
+	for name, value := range m.Settings {
+		if db.Settings == nil {
+			db.Settings = map[string]string{}
+		}
+		db.Settings[name] = scalar(value)
+	}
 	mode, known := map[string]string{"": "", "true": api.StandbyAsync, "async": api.StandbyAsync, "sync": api.StandbySync,
 		"false": api.StandbyOff, "off": api.StandbyOff}[scalar(m.Standby)]
 	db.Standby, s.out.Database = mode, &db

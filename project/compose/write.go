@@ -115,10 +115,13 @@ func (x *writer) service(s api.ProjectService) *mapping {
 	m, ext := newMapping(), newMapping().put("app", string(s.App))
 	switch {
 	case s.Database != nil:
-		db := s.Database
+		db, settings := s.Database, newMapping()
+		for _, name := range slices.Sorted(maps.Keys(db.Settings)) {
+			settings.put(name, db.Settings[name])
+		}
 		m.put("image", cmp.Or(map[string]string{"valkey": "valkey/valkey", "mongodb": "mongo"}[db.Kind], db.Kind)+":"+db.Version)
 		ext.put("managed", newMapping().put("kind", db.Kind).put("version", db.Version).set("plan", db.Plan).
-			set("standby", db.Standby).set("cache", db.Cache).set("extensions", db.Extensions))
+			set("standby", db.Standby).set("cache", db.Cache).set("extensions", db.Extensions).set("settings", settings))
 	case s.Declaration == nil:
 		m.put("build", ".")
 		ext.put("code", pushedCode).set("processes", x.pushedProcesses(s))

@@ -19,6 +19,10 @@ func (s *processService) AdjustProcess(
 	if err := t.Validate(); err != nil {
 		return nil, err
 	}
+	onlySize := in == api.AdjustProcess{MemoryBytes: in.MemoryBytes, CPUMilli: in.CPUMilli}
+	if db := s.Store.State().LookupApp(name); db != nil && db.Service != nil && onlySize {
+		return s.databases.Resize(ctx, db, t, in.MemoryBytes, in.CPUMilli)
+	}
 	return s.deployer.Change(ctx, name, "a change of "+string(t), func(st *cluster.State, app *cluster.App) (command.Command, error) {
 		settings := in.Settings()
 		if in.Check != nil {

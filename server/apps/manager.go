@@ -58,7 +58,7 @@ func (m *Manager) Part() control.Part {
 				backups: c.Backups, crashLogs: c.Fleet.CrashLogs(), errorShares: newErrorShares(c.Metrics),
 			}
 			s.Apps, s.AppLists = apps, &listService{appService: apps}
-			s.Processes = &processService{Plane: p, deployer: c.Deployer, fleet: c.Fleet, scaling: wait.NewLock()}
+			s.Processes = &processService{Plane: p, deployer: c.Deployer, databases: c.Databases, fleet: c.Fleet, scaling: wait.NewLock()}
 			s.Config, s.Traffic = &configService{p, c.Deployer}, &trafficService{p, c.Passwords, apps}
 			s.Caches = &cacheService{p, c.Node}
 		},

@@ -12,6 +12,7 @@ import (
 	"paas/internal/wait"
 	"paas/scheduler"
 	"paas/server/control"
+	"paas/server/data/databases"
 	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/store/command"
@@ -20,8 +21,9 @@ import (
 // processService implements api.ProcessService.
 type processService struct {
 	*control.Plane
-	deployer *deploy.Deployer
-	fleet    *fleet.Fleet
+	deployer  *deploy.Deployer
+	databases *databases.Manager
+	fleet     *fleet.Fleet
 	// scaling makes reading quantities and writing new ones one step.
 	scaling wait.Lock
 }

@@ -10,12 +10,10 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/scheduler"
-	"paas/server/data/databases"
 	"paas/services"
 )
 
-// ensureDatabase creates a managed database, or changes its plan and standby.
+// ensureDatabase creates a managed database, or changes its plan, settings and standby.
 func (p *pass) ensureDatabase(ctx context.Context, s *service) error {
 	if s.Database == nil {
 		return nil
@@ -82,7 +80,7 @@ func standbyOf(app *cluster.App) string {
 
 func (p *pass) createDatabase(ctx context.Context, s *service) error {
 	db := s.Database
-	in := api.CreateService{Name: s.plan.App, Kind: db.Kind, Version: db.Version, Plan: db.Plan, Cache: db.Cache,
+	in := api.CreateService{Name: s.plan.App, Kind: db.Kind, Version: db.Version, Plan: db.Plan, Cache: db.Cache, Settings: db.Settings,
 		Extensions: db.Extensions, Standby: db.Standby == api.StandbyAsync, Sync: db.Standby == api.StandbySync, Project: new(p.member(s))}
 	if recipe, err := services.Find(db.Kind); err == nil && p.app(s) == nil {
 		service, _ := recipe.Service(db.Version) // DraftService reports a wrong version
@@ -119,6 +117,7 @@ func (p *pass) createDatabase(ctx context.Context, s *service) error {
 			return err
 		}
 	}
+	s.recordSettings(cluster.Service{}, create.Service)
 	release.Image = placeholder()
 	err = p.do(release)
 	p.serve(s)
@@ -159,32 +158,4 @@ func checkDatabase(app *cluster.App, want *api.ServiceDatabase) error {
 		return refused.Because("it lacks %.100s", strings.Join(missing, " and ")).WithFix("add extensions first", "paas databases upgrade --help")
 	}
 	return nil
-}
-
-func (p *pass) scaleDatabase(ctx context.Context, s *service) error {
-	app := p.app(s)
-	was := services.PlanOf(*app.Service, p.current(s))
-	if s.Database.Plan == "" || s.Database.Plan == was.Name {
-		return nil
-	}
-	recipe, err := services.Find(app.Service.Kind)
-	if err != nil {
-		return err
-	}
-	plan, err := recipe.FindPlan(s.Database.Plan)
-	if err != nil {
-		return err
-	}
-	s.record(change, "plan", "%s → %s", was.Name, plan.Name)
-	if p.report == nil {
-		s.plan.Restart, s.plan.Downtime = true, scheduler.Downtime(p.st, p.st, app.Name, app.Service.Process()) != ""
-		r := *p.current(s)
-		r.Processes, r.Rollout = recipe.Release(*app.Service, plan)
-		return cmp.Or(databases.RoomFor(p.st, app.Name, *app.Service, plan), p.foresee(func(d *cluster.Draft) { d.PutRelease(r) }))
-	}
-	res, err := p.config.Databases.ScaleService(ctx, app.Name, api.ScaleService{Plan: plan.Name})
-	if err != nil || res.Deployment == "" {
-		return err
-	}
-	return p.config.Deployer.Watch(ctx, p.report, app.Name, res.Deployment)
 }

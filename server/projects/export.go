@@ -111,6 +111,9 @@ func exportApp(st *cluster.State, app *cluster.App, serviceOf map[cluster.AppNam
 	current, _ := st.Release(app.Name, app.Current) // nil before the first release
 	if db := app.Service; db != nil {
 		s.Database = &api.ServiceDatabase{Kind: db.Kind, Version: db.Version, Cache: db.Cache, Extensions: db.Extensions, Standby: standbyOf(app)}
+		if settings := db.AllSettings(); len(settings) > 0 {
+			s.Database.Settings = settings
+		}
 		if current != nil {
 			s.Database.Plan = services.PlanOf(*db, current).Name
 		}

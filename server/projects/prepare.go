@@ -131,7 +131,8 @@ func (p *pass) join(s *service) error {
 	was, now := c.Member.Owned, p.owned(s, links)
 	c.Member.Owned = cluster.Owned{Keys: sorted(was.Keys, now.Keys), Domains: sorted(was.Domains, now.Domains),
 		Links: sorted(was.Links, now.Links), Ports: sorted(was.Ports, now.Ports), Mounts: sorted(was.Mounts, now.Mounts),
-		UDPPorts: sorted(was.UDPPorts, now.UDPPorts), Volumes: now.Volumes, Autoscale: sorted(was.Autoscale, now.Autoscale)}
+		UDPPorts: sorted(was.UDPPorts, now.UDPPorts), Volumes: now.Volumes, Autoscale: sorted(was.Autoscale, now.Autoscale),
+		Settings: sorted(was.Settings, now.Settings)}
 	if err := p.generate(s, &c); err != nil {
 		return err
 	}
@@ -142,7 +143,7 @@ func (p *pass) join(s *service) error {
 // owned returns what the file sets now.
 func (p *pass) owned(s *service, links []link) cluster.Owned {
 	o := cluster.Owned{Keys: slices.Collect(maps.Keys(s.Env)), Volumes: p.member(s).Owned.Volumes,
-		Autoscale: sorted(slices.Collect(maps.Keys(s.Autoscale)))}
+		Autoscale: sorted(slices.Collect(maps.Keys(s.Autoscale))), Settings: s.ownedSettings()}
 	for _, l := range links {
 		if o.Links = append(o.Links, l.host); l.variable != "" {
 			o.Keys = append(o.Keys, l.variable)

@@ -173,6 +173,7 @@ func settleRelease(b By, d *cluster.Draft, x *cluster.Deployment) {
 	app := *found
 	if x.State == cluster.DeploymentSucceeded {
 		app.Current = x.Release
+		adoptStartSettings(d, &app)
 		recordRejection(s, &app, found.Current)
 		adoptJobs(b, s, &app, found.Current)
 		if change := adoptPolicies(b, d, &app); change != "" && s.Settings().FeatureLevel >= cluster.LevelStoredFacts {
@@ -340,6 +341,7 @@ func recordRelapse(b By, d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 		failure(cluster.DeploymentFailed, u.Failure)
 	d.PutDeployment(x)
 	app.Current = back.Version
+	adoptStartSettings(d, &app)
 	adoptJobs(b, s, &app, old.Current)
 	adoptPolicies(b, d, &app)
 	if next := s.ActiveDeployment(x.App); next == nil {

@@ -44,6 +44,7 @@ func everyCommand() []Command {
 		LinkApp{By: by(1), App: "blog", To: "db", Variable: "DATABASE_URL", URL: sealed("url")}, UnlinkApp{By: by(1), App: "blog", To: "db"},
 		CreateService{By: by(1), Name: "db", Service: postgres, Path: "/data", Reuse: true},
 		AddExtensions{By: by(1), App: "db", Names: []string{"pgvector"}},
+		ConfigureService{By: by(1), App: "db", Settings: map[string]string{"work_mem": "16MB"}},
 		LinkApp{By: by(1), App: "blog", To: "db", Databases: set("queue", "url")},
 		SetLogins{By: by(1), App: "db", Logins: []cluster.Login{{User: "app", Password: sealed("p")}}}, SetStandby{By: by(1), App: "db", Node: "n", Sync: true},
 		MovePair{By: by(1), App: "db", Version: 1, Phase: cluster.PairAlone}, BeginUpgrade{By: by(1), App: "db", New: "next"}, MoveUpgrade{By: by(1), App: "db", Switch: true},

@@ -128,6 +128,7 @@ var levelRules = []levelRule{
 	})),
 
 	// Level 6
+	needs(cluster.LevelDatabaseSettings, func(c JoinProject) bool { return len(c.Member.Owned.Settings) > 0 }),
 	needs(cluster.LevelInheritPatterns, func(c SetReviews) bool { return c.inheritsByPattern() }),
 	needs(cluster.LevelLiveMoves, func(c BeginCopy) bool { return c.Copy.IsLiveMove() || c.Copy.Part != 0 }),
 	needs(cluster.LevelOffers, func(c AdoptVolume) bool { return c.Held.Location.Path() != "" }),

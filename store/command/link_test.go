@@ -20,6 +20,7 @@ func (g *commands) drawLink() Command {
 			KeepArchive{By: g.by(), ID: archiveID, App: g.app(), Volume: postgres.Volume(), Scheduled: true},
 			NoteRehearsal{By: g.by(), ID: archiveID}, RemoveArchive{By: g.by(), ID: archiveID}, PruneReleases{By: g.by(), Keep: 2},
 			AddExtensions{By: g.by(), App: g.app(), Names: []string{pick(g.t, "extension", "pgvector", "postgis", "no name")}},
+			ConfigureService{By: g.by(), App: g.app(), Settings: map[string]string{"work_mem": pick(g.t, "value", "8MB", "16MB", "'")}},
 			LinkApp{By: g.by(), App: g.app(), To: g.app(), Variable: "A", URL: sealed("url"), Databases: set("queue", "url")},
 			BeginUpgrade{By: g.by(), App: g.app(), New: g.app()},
 			PauseFailover{By: g.by(), App: g.app(), Paused: true}, SetLease{By: g.by(), App: g.app()}, CountLoss{By: g.by(), App: g.app()})

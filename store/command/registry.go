@@ -168,6 +168,7 @@ const (
 	typeResolveFailures
 	typeResolveProblem
 	typeSetOffers
+	typeConfigureService
 	typesEnd // keep last
 )
 
@@ -358,6 +359,8 @@ var registry = [typesEnd]struct {
 	typeRecordProblem:   {RecordProblem{}, 6, platformOnly},
 	typeResolveFailures: {ResolveFailures{}, 6, platformOnly},
 	typeResolveProblem:  {ResolveProblem{}, 6, platformOnly},
+
+	typeConfigureService: {ConfigureService{}, 6, appDeveloper},
 }
 
 // commandTypes is the inverse of registry.

@@ -109,7 +109,7 @@ func (c CreateService) createApp(d *cluster.Draft) error {
 }
 
 func (c CreateService) apply(d *cluster.Draft) (Outcome, error) {
-	if err := c.createApp(d); err != nil {
+	if err := cmp.Or(c.Service.ValidateSettings(), c.createApp(d)); err != nil {
 		return Outcome{}, err
 	}
 	if err := c.ensureVolume(d); err != nil {
@@ -190,13 +190,8 @@ func (c AddExtensions) apply(d *cluster.Draft) (Outcome, error) {
 	if err := app.NoUpgrade("no extension was added"); err != nil {
 		return Outcome{}, err
 	}
-	app.Service = &service
+	replaceService(d, &app, service)
 	d.PutApp(app)
-	if found := d.State().ArchiveOf(c.App, service.Volume()); found != nil {
-		archive := *found
-		archive.Service = &service
-		d.PutArchive(archive)
-	}
 	c.event(d, cluster.Event{Action: "service.extended", App: c.App,
 		Text: fmt.Sprintf("extensions of %s set to %s", c.App, strings.Join(service.Extensions, ", "))})
 	return Outcome{}, nil

@@ -55,7 +55,7 @@ developer app: apply-service promote set-reviews remove-reviews deploy-review ap
 developer app: adjust-process start-run stop-run run-job set-job remove-job copy connect link unlink scale-service
 developer app: reveal-service-url rotate-password change-standby upgrade-service back-up-volume copy-volume
 developer app: deploy-archive import-volume export-volume list-volume-files download-volume-file upload-volume-file download-backup
-viewer app: list-backups list-ports
+viewer app: list-backups list-ports show-database-settings
 developer app: close-port close-udp-port
 operator cluster: open-port open-udp-port
 viewer app: get-source

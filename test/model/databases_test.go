@@ -184,7 +184,7 @@ func (m *model) restoreAndLink(app cluster.AppName, _ int) error {
 	}
 	m.checkpoint()
 	m.ask(app, "database", toCross)
-	return cmp.Or(m.wantOperator(m.label(from)), m.wantContent(to, good), m.linkTo(app, to))
+	return cmp.Or(m.wantOperator(m.label(from)), m.wantContent(to, good), m.wantSameTuning(from, to), m.linkTo(app, to))
 }
 
 // upgrade moves a database to the next major version. All of its apps must follow.
@@ -209,7 +209,7 @@ func (m *model) upgrade(db cluster.AppName, _ int) error {
 	for app := range m.state().Apps() {
 		m.ask(app.Name, toCross)
 	}
-	return nil
+	return m.wantSameTuning(db, next)
 }
 
 // resetDatabase empties a database as a repeated import does, and then brings its data back as a failed one does.

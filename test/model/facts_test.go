@@ -152,6 +152,7 @@ func (m *model) observeApps() error {
 		}
 		m.facts[label+" release"], m.facts[label+" jobs"] = app.Latest.String(), view.app.Jobs["report"].Schedule
 		m.observeDetection(app)
+		m.observeTuning(app)
 		if st.ServesWeb(app) {
 			m.recordOptional(label+" URL", view.app.URL)
 			m.recordOptional(label+" visitors", fmt.Sprint("closed: ", m.closed(app.Name)))

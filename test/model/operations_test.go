@@ -93,6 +93,8 @@ func dataOperations() map[string]modelOperation {
 		"rotate":                         {2, (*model).rotate, onDatabase},
 		"upgrade a database":             {2, (*model).upgrade, onDatabase},
 		"rename a database":              {1, (*model).rename, onDatabase},
+		"tune a database":                {1, (*model).tune, onDatabase},
+		"reserve CPU for a database":     {1, (*model).reserveDatabaseCPU, onDatabase},
 		"reset a database":               {1, (*model).resetDatabase, onDatabase | guarded},
 		"restore a database in place":    {1, (*model).restoreInPlace, onDatabase | guarded},
 		"retry a restore in place":       {1, (*model).retryRestore, onDatabase | guarded},

@@ -49,7 +49,7 @@ func showPlan(ctx context.Context, v *web.Visit) (*web.View, error) {
 
 func changePlan(ctx context.Context, v *web.Visit) (string, error) {
 	f := v.Form()
-	in := api.ScaleService{Plan: f.Text("plan")}
+	in := api.ScaleService{Plan: cmp.Or(f.Text("size"), f.Text("plan"))}
 	if v.Request.PostForm.Has("connections") {
 		in.Connections = new(f.Int("connections", "Connection limit"))
 	}

@@ -111,6 +111,7 @@ var databaseMenu = []section{
 	single(iconUpload, Entry{"/deploys", "Deployments", "", "deploying", "builds releases"}),
 	{"Settings", iconSliders, []Entry{
 		{"/settings", "General", "", "databases", "settings delete destroy"},
+		{"/tuning", "Tuning", "", "databases", "config parameters work_mem shared_buffers eviction maxmemory"},
 		{"/volumes", "Volumes", "", "volumes", "disks storage"},
 		{"/drains", "Log drains", "", "logs-and-metrics#log-drains", "syslog forwarding"},
 		{"/access", "Access", "", "users", "collaborators permissions roles"},

@@ -61,6 +61,7 @@ func (s *Manager) create(
 	if err != nil {
 		return nil, err
 	}
+	warnOfDroppedSettings(r, in, l)
 	if _, err = s.Store.Propose(ctx, record); err != nil &&
 		(record.Restore || twin != nil || !unfinished(s.Store.State(), in.Name, record.Service)) {
 		return nil, err
@@ -97,9 +98,10 @@ func (s *Manager) describeService(
 	}
 	plan, err := recipe.FindPlan(in.Plan)
 	if err == nil {
+		plan.CPUMilli = in.CPUMilli
 		plan, err = recipe.WithConnections(plan, in.Connections)
 	}
-	if err != nil {
+	if err := cmp.Or(err, checkPlanLevel(s.Store.State(), plan)); err != nil {
 		return create, l, err
 	}
 	if create, err = createCommand(s.Store.State(), in, recipe, plan); err != nil {
@@ -119,8 +121,12 @@ func (s *Manager) describeService(
 
 // openService lets apps log in to a new service that runs, and adds its standby unless that is "".
 func (s *Manager) openService(ctx context.Context, r *control.Report, name cluster.AppName, standby string) error {
-	if err := s.applyLoginsWhenUp(ctx, name); err != nil || standby == "" {
+	if err := s.applyLoginsWhenUp(ctx, name); err != nil {
 		return err
+	}
+	_ = s.applySettings(ctx, name) // maintainSettings tries again
+	if standby == "" {
+		return nil
 	}
 	return s.addStandby(ctx, r, name, api.ChangeStandby{Action: standby})
 }
@@ -147,7 +153,11 @@ func createCommand(
 	}
 	extensions := in.Extensions
 	if in.Reuse {
-		extensions = slices.Concat(extensions, formerExtensions(st, in.Name, c.Service))
+		former := formerService(st, in.Name, c.Service)
+		extensions, in.Inherited = slices.Concat(extensions, former.Extensions), former.AllSettings()
+	}
+	if c.Service, err = withFirstSettings(in, recipe, c.Service, plan); err != nil {
+		return c, err
 	}
 	if c.Service, err = recipe.WithExtensions(c.Service, extensions); err != nil {
 		return c, err
@@ -179,14 +189,14 @@ func createCommand(
 	return c, cmp.Or(err, roomOn(st, in.Name, plan, c.Node))
 }
 
-// formerExtensions returns the extensions of the last service that used the volume of s, as far as its archive is kept.
-func formerExtensions(st *cluster.State, name cluster.AppName, s cluster.Service) []string {
+// formerService returns the last service that used the volume of s, as far as its archive is kept.
+func formerService(st *cluster.State, name cluster.AppName, s cluster.Service) cluster.Service {
 	for _, x := range slices.Backward(backups.ArchivesOf(st, name)) {
 		if x.Service != nil && x.Volume == s.Volume() {
-			return x.Service.Extensions
+			return *x.Service
 		}
 	}
-	return nil
+	return cluster.Service{}
 }
 
 // unfinished reports whether an earlier creation of the same service was interrupted, as by a leader change.

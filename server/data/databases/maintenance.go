@@ -25,6 +25,7 @@ const measureEvery = 15 * time.Second
 // serviceState is the leader's memory of one service.
 type serviceState struct {
 	measured  atomic.Pointer[metric.SampleSet]
+	settings  appliedSettings
 	upgrading sync.Mutex // held while a request or the loop works on the upgrade of a service that serves
 
 	mu        sync.Mutex
@@ -33,11 +34,12 @@ type serviceState struct {
 }
 
 func (s *Manager) stateOf(name cluster.AppName) *serviceState {
-	care, _ := s.states.LoadOrStore(name, &serviceState{admitted: map[cluster.ProcessType][sha256.Size]byte{}})
+	care, _ := s.states.LoadOrStore(name, &serviceState{admitted: map[cluster.ProcessType][sha256.Size]byte{},
+		settings: appliedSettings{members: map[cluster.ProcessType]memberSettings{}}})
 	return care.(*serviceState)
 }
 
-// Run keeps the logins, metrics and upgrades of all services up to date until ctx ends.
+// Run keeps the logins, settings, metrics and upgrades of all services up to date until ctx ends.
 func (s *Manager) Run(ctx context.Context) error {
 	return control.ForEachApp(ctx, s.Plane, control.ServicesWith(func(*cluster.App) bool { return true }),
 		func(ctx context.Context, name cluster.AppName) {
@@ -60,6 +62,7 @@ func (s *Manager) Run(ctx context.Context) error {
 				})
 			})
 			jobs.Go(func() { s.endAbandoned(ctx, name) })
+			jobs.Go(func() { s.maintainSettings(ctx, name) })
 			s.checkWrites(ctx, name, &jobs)
 			s.Repeat(ctx, measureEvery, name, "failed to collect a database's metrics", func(ctx context.Context) error { return s.measure(ctx, name) })
 		})

@@ -54,7 +54,7 @@ func (s *Manager) Part() control.Part {
 			{Name: "interrupted restores", Run: s.undoInterrupted},
 		},
 		Operations: s.operations(),
-		API:        func(all *api.Services) { all.Databases, all.Links = s, linkService{s.Deployer, s.nodes} },
+		API:        func(all *api.Services) { all.Databases, all.Tuning, all.Links = s, s, linkService{s.Deployer, s.nodes} },
 		Metrics:    func(*cluster.State) []metric.SampleSet { return s.readings() },
 	}
 }

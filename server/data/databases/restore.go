@@ -40,6 +40,7 @@ func (s *Manager) restore(ctx context.Context, r *control.Report, in api.CreateS
 	}
 	was := backup.Archive().Service
 	in.Kind, in.Version, in.Cache, in.Extensions = was.Kind, was.Version, was.Cache, slices.Concat(was.Extensions, in.Extensions)
+	in.Inherited = was.AllSettings()
 	source := planOf(s.Store.State(), in.From)
 	if in.Plan = cmp.Or(in.Plan, source.Name); in.Plan == source.Name {
 		in.Connections = source.Connections
@@ -89,6 +90,7 @@ func (s *Manager) beginRestore(
 	if err != nil {
 		return nil, err
 	}
+	warnOfDroppedSettings(r, in, l)
 	begin := command.BeginCopy{App: in.Name, Service: &create,
 		Copy: cluster.VolumeCopy{Kind: cluster.CopyService, From: create.Service.Volume(),
 			Archive: backup.ArchiveID(), Moment: backup.Moment(), Latest: in.To.IsZero(), Plan: l.plan.Name, Standby: standbyOf(in)}}
@@ -148,7 +150,7 @@ func (s *Manager) fillAndRelease(
 	}
 	if from := s.Store.State().Archive(v.Copy.Archive); from != nil {
 		if source := planOf(s.Store.State(), from.App); source.Name == plan.Name && recipe.LimitsConnections {
-			plan = source // with its connection limit
+			plan.Connections = source.Connections
 		}
 	}
 	l := launch{recipe: recipe, service: *app.Service, plan: plan}

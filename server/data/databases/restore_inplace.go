@@ -52,9 +52,11 @@ func (s *Manager) AwaitOpen(ctx context.Context, db *cluster.App) error {
 	return s.Reopen(ctx, db.Name)
 }
 
-// Reopen gives a running database the present logins and the additional databases of its links, which restored data may lack.
+// Reopen gives a running database the present logins, settings and additional databases, which restored data may lack.
 func (s *Manager) Reopen(ctx context.Context, name cluster.AppName) error {
-	return cmp.Or(s.applyLoginsWhenUp(ctx, name), s.addLinkedDatabases(ctx, name))
+	err := cmp.Or(s.applyLoginsWhenUp(ctx, name), s.addLinkedDatabases(ctx, name))
+	_ = s.applySettings(ctx, name) // maintainSettings tries again
+	return err
 }
 
 // addLinkedDatabases creates the additional databases of links after a restore in place, whose backup may predate them.

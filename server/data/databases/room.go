@@ -33,6 +33,10 @@ func roomOn(st *cluster.State, name cluster.AppName, plan services.Plan, node cl
 	if short == nil {
 		return nil
 	}
+	if plan.CPUMilli != 0 {
+		return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node has room for plan %s with cpu %g; nothing was changed",
+			plan, float64(plan.CPUMilli)/1000).Because("%s", short.Reason).WithFix("see the nodes' sizes", "paas nodes")
+	}
 	return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node has room for plan %s; nothing was changed",
 		plan).Because("%s", short.Reason).
 		WithFlags("choose a smaller one of "+services.Plans(), "plan=PLAN")
@@ -81,7 +85,7 @@ func (s *Manager) CheckRollback(st *cluster.State, c command.Rollback) error {
 				Because("its image lacks %s, which the data may need", strings.Join(missing, " and ")).
 				WithFix("to change only the plan", "paas databases scale %s --plan PLAN", c.App)
 		}
-		if err := checkKeepsTLS(st, app, current, release); err != nil {
+		if err := cmp.Or(checkKeepsTLS(st, app, current, release), checkKeepsSettings(app, release)); err != nil {
 			return err
 		}
 	}

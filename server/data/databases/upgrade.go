@@ -121,7 +121,7 @@ func (s *Manager) successorOf(ctx context.Context, app *cluster.App, recipe *ser
 	const refusal = "the upgrade was not started"
 	wish := api.CreateService{Kind: recipe.Kind, Version: in.Version, Standby: app.Pair != nil, Sync: app.Pair != nil && app.Pair.Sync,
 		Name:       cmp.Or(in.Name, cluster.AppName(strings.TrimSuffix(string(app.Name), "-"+app.Service.Version)+"-"+in.Version)),
-		Extensions: app.Service.Extensions}
+		Extensions: app.Service.Extensions, Settings: app.Service.AllSettings()}
 	switch {
 	case s.Authorize(command.BeginUpgrade{By: s.By(ctx)}) != nil:
 		return wish, cluster.Errorf(cluster.KindForbidden, "link", refusal).
@@ -155,7 +155,7 @@ func (s *Manager) beginUpgrade(
 	care.upgrading.Lock()
 	defer care.upgrading.Unlock()
 	plan := planOf(s.Store.State(), old)
-	wish.Plan, wish.Connections = plan.Name, plan.Connections
+	wish.Plan, wish.Connections, wish.CPUMilli = plan.Name, plan.Connections, plan.CPUMilli
 	if _, err := s.create(ctx, r, wish, app, nil); err != nil {
 		return "", err
 	}

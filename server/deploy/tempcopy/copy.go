@@ -112,6 +112,7 @@ func (m *Maker) Create(ctx context.Context, c *Copy, o Owner, send func(api.Prog
 	}
 	if s := c.Service; s != nil {
 		in.Kind, in.Version, in.Cache, in.Extensions = s.Kind, s.Version, s.Cache, s.Extensions
+		in.Inherited = s.AllSettings()
 	}
 	if c.restores(m.Store.State()) {
 		err := m.restore(ctx, c, in, send)

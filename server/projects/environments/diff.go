@@ -102,6 +102,9 @@ func settingsOfApp(st *cluster.State, app *cluster.App) map[string]setting {
 	}
 	if db := app.Service; db != nil {
 		all["database"] = setting{text: fmt.Sprintf("%s, plan %s", db, services.PlanOf(*db, r).Name)}
+		for name, value := range db.AllSettings() {
+			all["setting "+name] = setting{text: value}
+		}
 		return all
 	}
 	image := fmt.Sprintf("%.19s", r.Image.Digest)

@@ -154,6 +154,9 @@ func (m *Manager) FitReview(ctx context.Context, r *control.Report, p *api.Proje
 			if s.Database.Plan = services.SmallestPlan(s.Database.Kind); copyData || st.LookupApp(s.App) != nil {
 				s.Database.Plan = "" // that of the backup, or the present one
 			}
+			if recipe, err := services.Find(s.Database.Kind); err == nil { // the apply reports another kind
+				s.Database.Settings, _ = recipe.Fitting(s.Database.Settings, recipe.Plans()[0])
+			}
 		}
 		if err := m.inheritSecrets(s, env, parent); err != nil {
 			return err

@@ -1,0 +1,150 @@
+package databases
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+	"sync"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/cluster/logline"
+	"paas/server/control"
+	"paas/server/data/nodeio"
+	"paas/services"
+)
+
+const (
+	// settingsTimeout limits a script that reads or applies settings.
+	settingsTimeout = 10 * time.Second
+	// maxSettingsBytes is about 8 times the size of all settings of Postgres.
+	maxSettingsBytes = 128 << 10
+)
+
+// appliedSettings is the leader's memory of the settings that the members of a service have.
+type appliedSettings struct {
+	mu      sync.Mutex
+	members map[cluster.ProcessType]memberSettings // guarded by mu
+}
+
+type memberSettings struct {
+	container string
+	restarts  int
+	values    map[string]string
+}
+
+// applySettings gives the members of a service the stored settings that need no restart. Those in forced also replace
+// the value that a client has set.
+func (s *Manager) applySettings(ctx context.Context, name cluster.AppName, forced ...string) error {
+	applied := &s.stateOf(name).settings
+	applied.mu.Lock()
+	defer applied.mu.Unlock()
+	st := s.Store.State()
+	app, recipe, err := nodeio.ServiceIn(st, name)
+	if err != nil {
+		return err
+	}
+	give := func(t cluster.ProcessType) error {
+		member := st.Member(name, t)
+		if member == nil || member.Observed.State != cluster.AllocationHealthy {
+			return nodeio.ErrServiceDown
+		}
+		has, known := applied.members[t]
+		want := memberSettings{member.Observed.ContainerID, member.Observed.Restarts, app.Service.Settings}
+		if known && len(forced) == 0 && has.container == want.container && has.restarts == want.restarts && maps.Equal(has.values, want.values) {
+			return nil
+		}
+		delete(applied.members, t) // a script that fails may have applied a part
+		limited, cancel := context.WithTimeout(ctx, settingsTimeout)
+		defer cancel()
+		_, err := s.nodes.InMember(limited, member, nodeio.Script{Name: services.ApplySettings, Args: forced,
+			In: strings.NewReader(recipe.SettingsInput(*app.Service))})
+		if err == nil {
+			applied.members[t] = want
+		}
+		return err
+	}
+	err = give(app.Service.Process())
+	_ = give(app.Service.Standby()) // an absent standby gets them when it returns
+	return err
+}
+
+// maintainSettings applies the settings to new containers, and finishes the changes of earlier leaders, until ctx ends.
+func (s *Manager) maintainSettings(ctx context.Context, name cluster.AppName) {
+	s.Repeat(ctx, time.Second, name, "failed to apply a database's settings", func(ctx context.Context) error {
+		if err := s.applySettings(ctx, name); !errors.Is(err, nodeio.ErrServiceDown) {
+			return err
+		}
+		return nil
+	})
+}
+
+// applyChangedSettings returns when a running database uses the settings of a change. One that is down or restarts gets
+// them from maintainSettings.
+func (s *Manager) applyChangedSettings(ctx context.Context, change *api.DeployResult, names []string) error {
+	err := s.applySettings(ctx, change.App, names...)
+	if err == nil || change.Deployment != "" || errors.Is(err, nodeio.ErrServiceDown) {
+		return nil
+	}
+	return cluster.Conflict("service", "the settings are saved, but %s does not use them yet", change.App).
+		Because("%s", control.FailureText(err)).WithFix("paas keeps trying; see the current values", "paas databases config %s", change.App)
+}
+
+func (s *Manager) DatabaseSettings(ctx context.Context, name cluster.AppName) (*api.DatabaseSettings, error) {
+	st, _, err := s.FindApp(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	app, recipe, err := nodeio.ServiceIn(st, name)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, settingsTimeout)
+	defer cancel()
+	all, out := &api.DatabaseSettings{}, logline.Tail{MaxBytes: maxSettingsBytes}
+	if _, err := s.nodes.InPrimary(ctx, name, nodeio.Script{Name: services.ShowSettings, Out: &out}); err != nil {
+		all.Problem = "the current values are unknown, because the database does not respond" // viewers may not read its output
+	}
+	current, warnings := recipe.ParseSettings(name, out.String())
+	all.Warnings = warnings
+	for _, key := range recipe.SettingNames() {
+		setting := recipe.Settings[key]
+		all.Settings = append(all.Settings, api.DatabaseSetting{Name: key, Current: current[key], Allowed: setting.Allowed(),
+			Value: cmp.Or(app.Service.Settings[key], app.Service.StartSettings[key]), Restarts: setting.Restarts})
+	}
+	return all, nil
+}
+
+// withFirstSettings returns a new service with the settings that it inherits or asks for.
+func withFirstSettings(in api.CreateService, recipe *services.Recipe, s cluster.Service, plan services.Plan) (cluster.Service, error) {
+	settings, _ := recipe.Fitting(in.Inherited, plan)
+	maps.Copy(settings, in.Settings)
+	return recipe.WithSettings(in.Name, s, plan, settings)
+}
+
+// warnOfDroppedSettings names the settings of an original that are too large for the plan of its copy.
+func warnOfDroppedSettings(r *control.Report, in api.CreateService, l launch) {
+	if _, large := l.recipe.Fitting(in.Inherited, l.plan); large != nil {
+		r.Warn(fmt.Sprintf("%s gets the default of %s, because plan %s is too small for the original's value",
+			in.Name, strings.Join(large, ", "), l.plan))
+	}
+}
+
+// checkKeepsSettings refuses a rollback to a release that cannot run with the settings that a rollback keeps.
+func checkKeepsSettings(app *cluster.App, target *cluster.Release) error {
+	recipe, err := services.Find(app.Service.Kind)
+	if err != nil {
+		return err
+	}
+	next := app.Service.InRelease(target)
+	if recipe.Restarts(target, next) {
+		return cluster.Conflict("service", "cannot roll back to %s of %s", target.Version, app.Name).
+			Because("that release would ignore the database's settings").WithFix("reset them first; list them", "paas databases config %s", app.Name)
+	}
+	_, err = recipe.WithSettings(app.Name, next, services.PlanOf(next, target), nil)
+	return cmp.Or(err, recipe.CheckStandby(app, next))
+}
