@@ -161,6 +161,10 @@ func projectScenarios() map[string]string {
 			apply and confirm @site/web 0 no-database outside-link release; push a commit @ 0; look around @site-qa/web 44;
 			reading agent: check the image @staging 22!; upgrade a database @site/web 37; apply @site/store 64 variable failing!;
 			upgrade a database @ 92`,
+		"the settings of a database survive": `
+			tune a database @staging 0; tune a database @ 1; reserve CPU for a database; rename a database;
+			restore a database in place; upgrade a database; restore a database and link it; viewer: tune a database!;
+			protect or unprotect @site/web; developer: tune a database!; operator: tune a database`,
 		"a refused upgrade creates no database": `
 			protect or unprotect @site/web; developer: upgrade a database!; operator: upgrade a database`,
 		"a commit with an earlier tag is held before its migration": `
