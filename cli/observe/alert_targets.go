@@ -104,6 +104,9 @@ func addTarget(ctx context.Context, in *command.Invocation) error {
 			Because("exactly one of --webhook, --slack, --teams, --telegram, --ntfy, --alertmanager, --email and --heartbeat is required").
 			WithHint("for example: paas alerts targets add ops --webhook https://alerts.example.com/hook")
 	}
+	if in.IsSet("telegram-api") && body.Kind != cluster.TargetTelegram {
+		return cluster.Invalid("target", "--telegram-api requires --telegram").WithoutFlag("telegram-api")
+	}
 	if err := in.ReadCA(&body.CA); err != nil {
 		return err
 	}
