@@ -180,7 +180,8 @@ func (p *pass) placeRun(app *cluster.App, t cluster.ProcessType) (cluster.NodeID
 		p.world.freest(func(h *host) bool {
 			return refused(h, g.demand) == nil && !p.world.busy[h.node.ID] && h.node.ID != suspect
 		}),
-		p.world.freest(func(h *host) bool { return refused(h, g.demand) == nil }))
+		p.world.freest(func(h *host) bool { return refused(h, g.demand) == nil }),
+		p.world.reclaimable(g.demand))
 	if best == nil {
 		return "", explainHosts(p.world.hosts, g.demand, nil)
 	}

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"testing"
+	"time"
 
 	"paas/cluster"
 )
@@ -79,4 +80,31 @@ func TestAReplicaAboveItsRestartThresholdServesUntilItsSuccessorDoes(t *testing.
 		_, gone := s.state.Allocation(old.ID)
 		return gone != nil
 	})
+}
+
+func TestAStoppedAppStartsAgainAfterOthersHaveGrown(t *testing.T) {
+	s := newSim(t)
+	s.node("n1", "a", memory(640))
+	s.deployRelease(s.app("blog", formation{"web": 1}), fine, sized(512, 32))
+	s.deployRelease(s.app("shop", formation{"web": 1}), fine, sized(256, 0))
+	s.settle()
+	s.scale("shop", "web", 0)
+	s.settle()
+	s.uses("blog", 512)
+	s.scale("shop", "web", 2)
+	if s.elapse(time.Minute, time.Second); s.serves("shop") != 1 {
+		t.Errorf("want only the first replica\n%s", s.dump())
+	}
+}
+
+func TestAHealthyReplicaIsNotStoppedForASuccessorThatCannotStart(t *testing.T) {
+	s := full(t, 1)
+	old := s.find("blog", "web.1")
+	s.set(old.Node, func(n *cluster.Node) { n.Cordoned = true })
+	o := old.Observed
+	o.Ailing = true
+	s.observe(old, o)
+	if s.elapse(time.Minute, time.Second); s.serves("blog") != 1 {
+		t.Errorf("nothing serves\n%s", s.dump())
+	}
 }

@@ -44,7 +44,7 @@ func (p *pass) placeNeeds() {
 			p.place(n, host)
 			continue
 		}
-		if p.overbook(n) || p.awaitsPlace(n) || p.makeRoom(n) {
+		if p.overbook(n) || !full && p.reclaim(n) || p.awaitsPlace(n) || p.makeRoom(n) {
 			continue
 		}
 		if n.cover == nil && !full {

@@ -3,8 +3,6 @@ package scheduler
 import (
 	"cmp"
 	"slices"
-
-	"paas/cluster"
 )
 
 // Updates also work in a full cluster. If no node has room for a new replica in addition to the old ones, an old
@@ -26,34 +24,6 @@ func (w *world) inPlace(n *need) int {
 		return i
 	}
 	return -1
-}
-
-// mayReplace reports whether a replica of g can have the place of r, however full its host is. A host is overbooked if it
-// has shrunk, or if its replicas use more than they reserve. That must not prevent an update that needs no more room,
-// or the return from one that has failed.
-func (w *world) mayReplace(g *group, r *replica) bool {
-	if r.lost() || w.state.Settings().FeatureLevel < cluster.LevelSizes {
-		return false
-	}
-	spare, others := w.state.ClaimOf(r.a).Sub(g.demand.stated().Reservation), g.demand
-	others.Reservation = cluster.Reservation{}
-	returns := r.failed && w.state.ActiveDeployment(r.a.App) == nil
-	return (spare.MemoryBytes >= 0 && spare.CPUMilli >= 0 || returns) && refused(&host{node: r.node}, others) == nil
-}
-
-// overbook places n on the host of its ended predecessor, if mayReplace allows that, and reports whether it did.
-func (p *pass) overbook(n *need) bool {
-	if n.cover != nil || n.last == nil || n.last.a.Live() || !p.world.mayReplace(n.group, n.last) {
-		return false
-	}
-	stated := host{node: n.last.node, reserved: p.state.ReservedOn(n.last.a.Node)}
-	exceeds := refused(&stated, n.group.demand.stated()) != nil || p.world.planned[n.last.a.Node]
-	if exceeds && !n.ceded() { // it has ended by itself, so its room may have been given away
-		return false
-	}
-	p.place(n, n.last.host)
-	p.plan.Place[len(p.plan.Place)-1].Overbooks = exceeds
-	return true
 }
 
 // awaitsPlace reports whether n will fit when its predecessor has ended.
@@ -82,7 +52,8 @@ func (p *pass) makeRoom(n *need) bool {
 		return false
 	}
 	r, later := p.nextToStop(n)
-	if r == nil && g.ending() == 0 && n.cover.ailing() && n.cover.running() && g.upBeside(n.cover) >= g.least() {
+	if r == nil && g.ending() == 0 && n.cover.ailing() && n.cover.running() && g.upBeside(n.cover) >= g.least() &&
+		(!n.cover.healthy() || p.fitsAfter(g, n.cover)) {
 		r = n.cover // it restarts on the same host
 	}
 	if r == nil {

@@ -27,11 +27,12 @@ type world struct {
 
 // host is a node with the claims of its replicas, including this pass's placements.
 type host struct {
-	node     *cluster.Node
-	zone     *zone // nil if the node is not schedulable
-	reserved cluster.Reservation
-	worked   time.Time // when a replica last became healthy there
-	freeDisk int64     // in bytes; only Admit sets it
+	node       *cluster.Node
+	zone       *zone // nil if the node is not schedulable
+	reserved   cluster.Reservation
+	unreserved int64     // the memory in reserved that replicas use above their reservations
+	worked     time.Time // when a replica last became healthy there
+	freeDisk   int64     // in bytes; only Admit sets it
 	// compresses is set if the disk may hold more than freeDisk.
 	compresses bool
 }
@@ -77,7 +78,7 @@ func (w *world) update(d cluster.Diff) {
 	for id := range stale { // the order does not matter
 		if i, known := w.byID[id]; known {
 			h := w.readHost(w.hosts[i].node)
-			w.hosts[i].worked = h.worked
+			w.hosts[i].worked, w.hosts[i].unreserved = h.worked, h.unreserved
 			w.setReserved(i, h.reserved)
 		}
 	}
@@ -95,7 +96,7 @@ func (w *world) loadNodes() {
 		}
 		w.byID[n.ID] = len(w.hosts)
 		if len(old) > 0 && old[0].node.ID == n.ID {
-			w.hosts = append(w.hosts, host{node: n, reserved: old[0].reserved, worked: old[0].worked})
+			w.hosts = append(w.hosts, host{node: n, reserved: old[0].reserved, unreserved: old[0].unreserved, worked: old[0].worked})
 		} else {
 			w.hosts = append(w.hosts, w.readHost(n))
 		}
@@ -109,6 +110,7 @@ func (w *world) loadNodes() {
 // readHost returns the host of a node according to the state, without its zone.
 func (w *world) readHost(n *cluster.Node) host {
 	h := host{node: n, reserved: w.state.ClaimedOn(n.ID)}
+	h.unreserved = h.reserved.Sub(w.state.ReservedOn(n.ID)).MemoryBytes
 	for _, a := range w.state.AllocationsOn(n.ID) {
 		if a.Live() {
 			h.worked = cluster.Later(h.worked, a.HealthyAt)

@@ -113,9 +113,11 @@ func (m *appModel) refreshProcesses(app *api.AppInfo) {
 	}
 }
 
-func (s *session) resize(ctx context.Context, app *api.AppInfo, _, m appModel) error {
+func (s *session) resize(ctx context.Context, app *api.AppInfo, old, m appModel) error {
 	for _, t := range slices.Sorted(maps.Keys(m.MemoryMB)) {
-		if m.MemoryMB[t] == memoryMB(app, t) {
+		// The default limit may be the same, but an explicit one is also reserved.
+		unreserved := old.MemoryMB[t] == 0 && value(app.Release).Processes[cluster.ProcessType(t)].Burstable()
+		if m.MemoryMB[t] == memoryMB(app, t) && !unreserved {
 			continue
 		}
 		err := s.await(ctx, func() (*api.DeployResult, error) {

@@ -249,6 +249,9 @@ func (r *replica) account(h happening, to phase) {
 	if to == phaseBackoff && r.healthyFor >= backoffReset {
 		r.backoff, r.healthyFor = backoffFrom(backoffFirst), 0
 	}
+	if to == phaseBackoff { // a leak must not keep its room
+		r.obs.UsedBytes = 0
+	}
 	if !running(to) {
 		r.obs.Address, r.obs.Ailing, r.pid = "", false, 0
 		r.trackProcess(r.assignment().ID, 0)
