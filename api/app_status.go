@@ -83,7 +83,7 @@ func (a *AppInfo) Status() AppStatus {
 		return AppIsFailingWrites
 	case a.Healthy == 0 && starting:
 		return AppIsStarting
-	case a.Current != 0 && a.Wanted > 0 && a.Healthy == 0 && !a.Asleep():
+	case a.Current != 0 && a.Wanted > 0 && a.Healthy == 0 && !a.Asleep(), a.Hung > 0 && a.Hung >= a.Quantity(cluster.ProcessWeb):
 		return AppIsNotResponding
 	case a.ErrorShare >= FailingShare:
 		return AppIsFailingRequests

@@ -71,6 +71,8 @@ type AppInfo struct {
 	ServerStatus AppStatus `json:"status,omitempty"`
 	// ErrorShare is the share of recent requests that failed, from 0 to 1. It is 0 while only a few fail.
 	ErrorShare float64 `json:"error_share,omitempty"`
+	// Hung counts the replicas that accept requests without responding. They are not among Healthy.
+	Hung int `json:"hung,omitempty"`
 	// Detection is the version of the detection for the app's next build, unless its paas.toml names one. 0 is the first.
 	Detection int `json:"detection,omitempty"`
 }

@@ -89,6 +89,9 @@ func (a *AllocationInfo) StateReason() string {
 	if a.NodeDown {
 		return "its node is down"
 	}
+	if a.Hung() {
+		return "does not respond to requests; " + a.Hang.Outlook(time.Now())
+	}
 	return a.Observed.Reason
 }
 

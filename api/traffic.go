@@ -56,6 +56,12 @@ type ChangeTraffic struct {
 
 	SignIn *bool     `json:"sign_in,omitempty" doc:"Admit only users with a role in the app; false also removes the exceptions"`
 	Except *[]string `json:"except,omitempty" doc:"All path prefixes that need no sign-in, such as /webhooks"`
+
+	DenyAgents *[]string `json:"deny_agents,omitempty" doc:"All texts that a User-Agent must not contain, such as ExampleBot"`
+	DenyPaths  *[]string `json:"deny_paths,omitempty" doc:"All denied path prefixes, such as /wp-admin"`
+	LogAddress *string   `json:"log_address,omitempty" doc:"How much of a client's address is logged: full, short or none"`
+	Block      *Denied   `json:"block,omitempty" doc:"Entries to add to the denylists"`
+	Unblock    *Denied   `json:"unblock,omitempty" doc:"Entries to remove from the denylists"`
 }
 
 var (

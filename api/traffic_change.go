@@ -37,7 +37,7 @@ func (in ChangeTraffic) ApplyTo(rules *cluster.TrafficRules) (err error) {
 	case in.Cache != nil:
 		rules.Cached, rules.Uncached = all, !*in.Cache
 	}
-	if err := cmp.Or(in.applyHTTP(rules), in.applySignIn(rules)); err != nil {
+	if err := cmp.Or(in.applyHTTP(rules), in.applySignIn(rules), in.applyClients(rules)); err != nil {
 		return err
 	}
 	return rules.Validate()
@@ -81,5 +81,6 @@ func (in ChangeTraffic) applySignIn(rules *cluster.TrafficRules) (err error) {
 func (in *ChangeTraffic) Limits() map[string]**string {
 	return map[string]**string{
 		"timeout": &in.Timeout, "idle-timeout": &in.IdleTimeout, "max-body": &in.MaxBody, "max-connections": &in.MaxConnections,
+		"log-address": &in.LogAddress,
 	}
 }

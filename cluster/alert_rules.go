@@ -24,6 +24,9 @@ const alertConnections AlertName = "router-connections"
 // alertMemoryHigh came with LevelSizes.
 const alertMemoryHigh AlertName = "memory-high"
 
+// alertNotResponding came with LevelHangs.
+const alertNotResponding AlertName = "not-responding"
+
 // alertImageOutdated came with levelUpdates.
 const alertImageOutdated AlertName = "image-outdated"
 
@@ -49,6 +52,9 @@ var defaultAlertRules = []AlertRule{
 	{Name: "replicas-missing", Severity: SeverityCritical, For: 5 * time.Minute,
 		Query:   `paas_app_instances_wanted - on (app, process) paas_app_instances{state="healthy"} > 0`,
 		Summary: "{{value}} replicas of {{app}}'s {{process}} are missing"},
+	{Name: alertNotResponding, Severity: SeverityCritical, For: 10 * time.Second,
+		Query:   `max by (app) (paas_instance_hung) == 1 or time() - max by (app) (paas_instance_hang_restart_timestamp_seconds) < 600`,
+		Summary: "a replica of {{app}} stopped responding to requests; see: paas ps -a {{app}}"},
 	{Name: "crash-loop", Severity: SeverityCritical,
 		Query:   `round(max by (app, process) (increase(paas_instance_restarts_total[10m]))) >= 3`,
 		Summary: "a replica of {{app}}'s {{process}} restarted {{value}} times in 10 minutes"},
@@ -196,6 +202,9 @@ func (s *State) AlertRules() []AlertRule {
 	}
 	if s.Settings().FeatureLevel < LevelSizes {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertMemoryHigh })
+	}
+	if s.Settings().FeatureLevel < LevelHangs {
+		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertNotResponding })
 	}
 	if s.Settings().FeatureLevel < levelUpdates {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertImageOutdated })

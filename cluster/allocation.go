@@ -39,6 +39,9 @@ type Allocation struct {
 	DesiredIndex uint64 `json:"desired_index"`
 	// DesiredAt is the proposer's time of that change: drain deadlines count from it.
 	DesiredAt time.Time `json:"desired_at"`
+	// Hang and Cut are written by the scheduler, from LevelHangs on. They are nil for most replicas.
+	Hang *Hang `json:"hang,omitempty"`
+	Cut  *Cut  `json:"cut,omitempty"`
 
 	// Observed is written by the allocation's agent only.
 	Observed Observation `json:"observed"`

@@ -73,8 +73,11 @@ const (
 const (
 	LevelCauses             = 6 // events have arguments, and failures have their causes as data
 	LevelDatabaseSettings   = 6 // the settings of a Service, and databases of any memory size or with a CPU reservation
+	LevelClientRules        = 6 // rules for user agents, paths and logged addresses, also for routers
+	LevelHangs              = 6 // Allocation.Hang and Allocation.Cut, and agents that restart a hung replica
 	LevelIncrementalBackups = 6 // full backups are chunks, servers only cache the bucket, nodes send changed files
 	LevelInheritPatterns    = 6 // patterns in ReviewSettings.Inherit, and Project.Inherited
+	LevelKeptAssets         = 6 // Rollout.Assets
 	LevelLiveMoves          = 6 // VolumeCopy.Volumes, and nodes that can copy a volume in two passes
 	LevelOffers             = 6 // Node.Offers and VolumeLocation
 	LevelOrigins            = 6 // the state records who has set each setting, and what it refers to

@@ -60,6 +60,9 @@ type Plan struct {
 	// Finish lists the runs whose result is to be recorded, and Fires the due times of jobs.
 	Finish []AllocationID `json:"finish,omitempty"`
 	Fires  []Fire         `json:"fires,omitempty"`
+	// Cuts describes those of Stop that have open requests. It needs LevelHangs, as Hangs does.
+	Cuts  []Cut        `json:"cuts,omitempty"`
+	Hangs []HangUpdate `json:"hangs,omitempty"`
 
 	// Unplaced and Next are for the caller and never committed.
 	Unplaced []Unplaced `json:"-" cbor:"-"`
@@ -71,5 +74,5 @@ type Plan struct {
 // Empty reports whether committing p would change nothing.
 func (p *Plan) Empty() bool {
 	return len(p.Place) == 0 && len(p.Drain) == 0 && len(p.Stop) == 0 && len(p.Forget) == 0 &&
-		len(p.Deployments) == 0 && len(p.Relapses) == 0 && len(p.RemoveApps) == 0 && len(p.Finish)+len(p.Fires) == 0
+		len(p.Deployments) == 0 && len(p.Relapses) == 0 && len(p.RemoveApps) == 0 && len(p.Finish)+len(p.Fires)+len(p.Hangs) == 0
 }

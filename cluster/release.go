@@ -106,6 +106,9 @@ type Rollout struct {
 	Rehearse         bool          `json:"rehearse,omitempty"`
 	RehearseMaxLock  time.Duration `json:"rehearse_max_lock_ns,omitempty"`
 	RehearseOutbound bool          `json:"rehearse_outbound,omitempty"`
+	// Assets is a directory of the image in which a build keeps the files of the previous one. With "", static sites keep
+	// their hashed files; NoAssets turns that off.
+	Assets string `json:"assets,omitempty"`
 }
 
 const (

@@ -185,6 +185,8 @@ type Upstream struct {
 	Server bool `json:"server,omitempty"`
 	// Restarting is set while paas restarts on Node. The replica runs, but routers on other nodes cannot reach it.
 	Restarting bool `json:"restarting,omitempty"`
+	// Drain is Rollout.Drain of the replica's release; 0 means DefaultDrain.
+	Drain time.Duration `json:"drain_ns,omitempty"`
 }
 
 // RouterStatus is a router's latest acknowledgement. It is kept in the leader's memory, never in Raft.
@@ -198,6 +200,8 @@ type RouterStatus struct {
 	// Silent has the time since which each of these allocations has accepted connections but sent no response. The
 	// router uses them only if there is no other.
 	Silent map[AllocationID]time.Time `json:"silent,omitempty"`
+	// Hung lists those of Silent that have shown no sign of life for longer than a request may take, sorted.
+	Hung []AllocationID `json:"hung,omitempty"`
 	// Waiting are the apps of which the router holds requests until a replica serves,
 	// sorted.
 	Waiting []AppName `json:"waiting,omitempty"`
@@ -387,6 +391,9 @@ func (s *State) upstream(a *Allocation) Upstream {
 	}
 	if r, ok := radix.Get(s.releases, releaseKey(a.App, a.Release)); ok {
 		u.Protocol, u.Edition = r.Processes[a.Type].Protocol, r.Edition()
+		if r.Rollout.Drain != DefaultDrain {
+			u.Drain = r.Rollout.Drain
+		}
 	}
 	return u
 }

@@ -24,6 +24,12 @@ type TrafficRules struct {
 	// Addresses in Deny never are.
 	Allow []string `json:"allow,omitempty"`
 	Deny  []string `json:"deny,omitempty"`
+	// DenyAgents lists texts that a User-Agent must not contain, and DenyPaths the path prefixes that the app must not
+	// receive. Both ignore case.
+	DenyAgents []string `json:"deny_agents,omitempty"`
+	DenyPaths  []string `json:"deny_paths,omitempty"`
+	// LogAddress is how much of a client's address the request log has.
+	LogAddress AddressLogging `json:"log_address,omitempty"`
 	// Rate limits the requests of each client address. The zero Rate means no limit.
 	Rate Rate `json:"rate,omitzero"`
 	// Sticky sends a browser to the same replica for as long as that replica serves.
@@ -57,7 +63,8 @@ const maxPrefixes = 500
 // Equal reports whether t and u are the same rules.
 func (t TrafficRules) Equal(u TrafficRules) bool {
 	same := slices.Equal(t.Allow, u.Allow) && slices.Equal(t.Deny, u.Deny) && slices.Equal(t.Headers, u.Headers) &&
-		slices.Equal(t.Except, u.Except)
+		slices.Equal(t.Except, u.Except) && slices.Equal(t.DenyAgents, u.DenyAgents) && slices.Equal(t.DenyPaths, u.DenyPaths)
+	t.DenyAgents, u.DenyAgents, t.DenyPaths, u.DenyPaths = nil, nil, nil, nil
 	t.Headers, u.Headers, t.Except, u.Except = nil, nil, nil, nil
 	t.Allow, t.Deny, u.Allow, u.Deny = nil, nil, nil, nil
 	return same && reflect.DeepEqual(t, u)
@@ -143,6 +150,12 @@ func (t TrafficRules) descriptions(beforeUser, afterRate string) (all []string) 
 	if len(t.Deny) > 0 {
 		all = append(all, "not from "+strings.Join(t.Deny, ", "))
 	}
+	if len(t.DenyAgents) > 0 {
+		all = append(all, "no user agents with "+format.Excerpt(strings.Join(t.DenyAgents, ", "), 300))
+	}
+	if len(t.DenyPaths) > 0 {
+		all = append(all, "no requests for "+format.Excerpt(strings.Join(t.DenyPaths, ", "), 300))
+	}
 	if t.Rate != (Rate{}) {
 		all = append(all, t.Rate.String()+afterRate)
 	}
@@ -188,7 +201,7 @@ func (t *TrafficRules) Validate() error {
 			}
 		}
 	}
-	return cmp.Or(t.Rate.validate(), t.validateHTTP(), t.validateSignIn())
+	return cmp.Or(t.Rate.validate(), t.validateHTTP(), t.validateSignIn(), t.validateClients())
 }
 
 // ParsePrefix parses an address or a CIDR range and returns it in canonical form: "192.0.2.7" becomes 192.0.2.7/32.

@@ -24,6 +24,9 @@ const (
 
 // RouterLevel returns the lowest feature level of a router that applies all of t, or 0. t may be nil.
 func (t *TrafficRules) RouterLevel() int {
+	if t != nil && (len(t.DenyAgents)+len(t.DenyPaths) > 0 || t.LogAddress != LogFullAddress) {
+		return LevelClientRules
+	}
 	if t != nil && (t.SignIn || len(t.Except) > 0 || len(t.HTTPSettings()) > 0) {
 		return LevelRouting
 	}
@@ -43,6 +46,9 @@ func (t TrafficRules) HTTPSettings() (all [][2]string) {
 	}
 	if t.MaxConnections != 0 {
 		all = append(all, [2]string{"max-connections", strconv.Itoa(t.MaxConnections)})
+	}
+	if t.LogAddress != LogFullAddress {
+		all = append(all, [2]string{"log-address", string(t.LogAddress)})
 	}
 	for _, line := range t.Headers {
 		all = append(all, [2]string{"header", line})

@@ -33,6 +33,7 @@ func (t TrafficRules) WithFile(file *TrafficRules) TrafficRules {
 	all, access := t.With(TrafficRules{}, *file), t.restrictedBy(file)
 	all.User, all.PasswordHash, all.SignIn, all.Except, all.Allow = t.User, t.PasswordHash, access.SignIn, access.Except, access.Allow
 	all.Deny, all.Headers = unionOf(t.Deny, file.Deny), MergeHeaders(t.Headers, file.Headers)
+	all.DenyAgents, all.DenyPaths = access.DenyAgents, access.DenyPaths
 	return all
 }
 
@@ -50,6 +51,12 @@ func (t TrafficRules) AfterCommand(was, now TrafficRules) TrafficRules {
 	next := t.With(was, now)
 	if !slices.Equal(was.Deny, now.Deny) {
 		next.Deny = own(t.Deny, was.Deny, now.Deny)
+	}
+	if !slices.Equal(was.DenyAgents, now.DenyAgents) {
+		next.DenyAgents = own(t.DenyAgents, was.DenyAgents, now.DenyAgents)
+	}
+	if !slices.Equal(was.DenyPaths, now.DenyPaths) {
+		next.DenyPaths = own(t.DenyPaths, was.DenyPaths, now.DenyPaths)
 	}
 	if !slices.Equal(was.Headers, now.Headers) {
 		next.Headers = own(t.Headers, was.Headers, now.Headers)

@@ -54,6 +54,7 @@ func (s *State) strictestTraffic(parent ProjectName, own *TrafficRules) *Traffic
 			all.User, all.PasswordHash = rules.User, rules.PasswordHash
 		}
 		all.Deny = unionOf(all.Deny, rules.Deny)
+		all.addClientRules(rules)
 		either := unionOf(all.Allow, rules.Allow)
 		both := slices.DeleteFunc(slices.Clone(either), func(prefix string) bool {
 			return len(all.Allow) > 0 && !PrefixesCover(all.Allow, []string{prefix}) ||
@@ -84,7 +85,8 @@ func (s *State) trafficOfRelease(app AppName, v ReleaseVersion) *TrafficRules {
 	return nil
 }
 
-// restrictedBy returns t with the sign-in and the address lists of other, where t has none. Both may be nil.
+// restrictedBy returns t with the sign-in and the address lists of other, where t has none, and with the client rules of
+// both. Both may be nil.
 func (t *TrafficRules) restrictedBy(other *TrafficRules) *TrafficRules {
 	if other == nil {
 		return t
@@ -98,6 +100,9 @@ func (t *TrafficRules) restrictedBy(other *TrafficRules) *TrafficRules {
 	}
 	if len(other.Deny) > 0 && len(all.Deny) == 0 {
 		all.Deny, t = other.Deny, &all
+	}
+	if all.addClientRules(other) {
+		t = &all
 	}
 	return t
 }

@@ -159,6 +159,9 @@ func (r Rollout) Validate() error {
 	if r.Surge < 0 || r.Surge > MaxReplicas {
 		return Invalid("rollout", "surge %d is not between 0 and %d", r.Surge, MaxReplicas)
 	}
+	if err := ValidateAssets(r.Assets); err != nil {
+		return err
+	}
 	for _, d := range []time.Duration{r.MinHealthy, r.Deadline, r.Drain, r.RehearseMaxLock} {
 		if d < 0 || d > maxWait {
 			return Invalid("rollout", "rollout duration %s is not between 0 and %s", d, maxWait)

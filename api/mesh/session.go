@@ -168,6 +168,9 @@ type Assignment struct {
 	Fenced bool `cbor:",omitempty"`
 	// Hosts are the app's host names, for an HTTP health check. They change while the container runs.
 	Hosts []cluster.Hostname `cbor:",omitempty"`
+	// Hung names a container of the replica that must be replaced, because it does not respond. It changes while the
+	// container runs, and only agents of cluster.LevelHangs get it.
+	Hung string `cbor:",omitempty"`
 	// Commit is the release's commit; "" if it has none.
 	Commit string `cbor:",omitempty"`
 	// Run is nil for a replica. Only agents of cluster.LevelDelivery get runs.

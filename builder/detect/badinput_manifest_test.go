@@ -76,6 +76,7 @@ var manifestColumns = map[string]column{
 	"Rollout.RehearseMaxLock":  text("[deploy]\nrehearse_max_lock = %s\n", never, nil),
 	"Rollout.RehearseOutbound": text("[deploy]\nrehearse_outbound = %s\n", never, nil, "true"),
 	"Rollout.Drain":            text("[deploy]\ndrain = %s\n", never, nil),
+	"Rollout.Assets":           text("[deploy]\nassets = %s\n", func(s string) bool { return s != "" && cluster.ValidateAssets(s) == nil }, nil),
 
 	"CanaryPercent": text("[deploy]\ncanary = %s\n",
 		valid(func(s string) error { _, err := cluster.ParsePercent(s); return err }), nil, "0"),
@@ -170,9 +171,14 @@ var manifestColumns = map[string]column{
 		valid(func(s string) error { _, err := cluster.ParseHeaders([]string{s}); return err }), nil, ""),
 	"Processes.Traffic.Except": text("[process.web.traffic]\nsign_in = true\nexcept = [%s]\n",
 		valid(func(s string) error { _, err := cluster.ParseExceptions([]string{s}); return err }), nil, ""),
-	"Processes.Traffic.SignIn": text("[process.web.traffic]\nsign_in = %s\n", never, nil, "true"),
-	"Processes.Traffic.Sticky": text("[process.web.traffic]\nsticky = %s\n", never, nil, "true"),
-	"Processes.Autoscale.Idle": text("[process.web.autoscale]\nidle = %s\n", never, nil),
+	"Processes.Traffic.DenyAgents": text("[process.web.traffic]\ndeny_agents = [%s]\n",
+		valid(func(s string) error { _, err := cluster.ParseDeniedAgents([]string{s}); return err }), nil, ""),
+	"Processes.Traffic.DenyPaths": text("[process.web.traffic]\ndeny_paths = [%s]\n",
+		valid(func(s string) error { _, err := cluster.ParseDeniedPaths([]string{s}); return err }), nil, ""),
+	"Processes.Traffic.LogAddress": text("[process.web.traffic]\nlog_address = %s\n", never, nil),
+	"Processes.Traffic.SignIn":     text("[process.web.traffic]\nsign_in = %s\n", never, nil, "true"),
+	"Processes.Traffic.Sticky":     text("[process.web.traffic]\nsticky = %s\n", never, nil, "true"),
+	"Processes.Autoscale.Idle":     text("[process.web.autoscale]\nidle = %s\n", never, nil),
 }
 
 func isTarget(s string) bool {

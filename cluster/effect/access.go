@@ -116,6 +116,12 @@ func (c appChange) compareRules(was, now *cluster.TrafficRules) {
 	if !cluster.PrefixesCover(now.Deny, was.Deny) {
 		c.add(Opens, "deny", "admits addresses that %s has denied", c.name)
 	}
+	if !now.DeniesAgents(was.DenyAgents...) {
+		c.add(Opens, "deny-agent", "admits user agents that %s has denied", c.name)
+	}
+	if !now.DeniesPaths(was.DenyPaths...) {
+		c.add(Opens, "deny-path", "serves paths that %s has denied", c.name)
+	}
 	if was.User != "" && now.User == "" {
 		c.add(Opens, "basic auth", "removes the password of %s", c.name)
 	}

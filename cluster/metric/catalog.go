@@ -34,6 +34,8 @@ const (
 	InstanceOOMKills        = "paas_instance_oom_kills_total"
 	InstanceRestarts        = "paas_instance_restarts_total"
 	InstanceOutOfMemory     = "paas_instance_out_of_memory"
+	InstanceHung            = "paas_instance_hung"
+	InstanceHangRestart     = "paas_instance_hang_restart_timestamp_seconds"
 	InstanceDiskRead        = "paas_instance_disk_read_bytes_total"
 	InstanceDiskWritten     = "paas_instance_disk_written_bytes_total"
 	InstanceNetworkReceived = "paas_instance_network_received_bytes_total"
@@ -139,6 +141,8 @@ var metrics = []Metric{
 	{InstanceOOMKills, "counter", "Processes of a replica killed for running out of memory"},
 	{InstanceRestarts, "counter", "Restarts of a replica after it exited"},
 	{InstanceOutOfMemory, "gauge", "1 if a replica last exited because it ran out of memory, else 0"},
+	{InstanceHung, "gauge", "1 if a replica accepts requests without responding; absent if it never did"},
+	{InstanceHangRestart, "gauge", "When a replica was last restarted because it did not respond"},
 	{InstanceDiskRead, "counter", "Bytes read from disk by a replica"},
 	{InstanceDiskWritten, "counter", "Bytes written to disk by a replica"},
 	{InstanceNetworkReceived, "counter", "Bytes received by a replica"},

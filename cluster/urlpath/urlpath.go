@@ -39,6 +39,24 @@ func Ambiguous(path string) bool {
 	return dots == 1 || dots == 2
 }
 
+// Fold returns path as the most tolerant server reads it: decoded, in lower case,
+// with single slashes, and without what [Ambiguous] ignores in a segment. Rules
+// that deny a prefix compare this form, and must also refuse ambiguous paths.
+func Fold(path string) string {
+	var out strings.Builder
+	out.Grow(len(path))
+	for segment := range strings.FieldsFuncSeq(decodeFully(path), func(c rune) bool { return c == '/' || c == '\\' }) {
+		if i := strings.IndexFunc(segment, func(c rune) bool { return c == ';' || c == '?' || c == '#' || c <= ' ' }); i >= 0 {
+			segment = segment[:i]
+		}
+		if segment != "" {
+			out.WriteByte('/')
+			out.WriteString(segment)
+		}
+	}
+	return strings.ToLower(out.String())
+}
+
 // decodeFully decodes s until no escape is left. "%2E", "%252E" and "%25%32%45"
 // are all a dot.
 func decodeFully(s string) string {

@@ -161,7 +161,7 @@ func (c ApplyPlan) apply(d *cluster.Draft) (Outcome, error) {
 			moved++
 		}
 	}
-	moved += c.finishRuns(d)
+	moved += c.finishRuns(d) + c.recordHangs(d) + c.recordCuts(d)
 	placed := c.place(d)
 	moved += placed + c.fire(d) + c.removeApps(d)
 	out := Outcome{Rejected: len(c.Plan.Place) - placed}

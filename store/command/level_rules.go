@@ -130,6 +130,10 @@ var levelRules = []levelRule{
 	// Level 6
 	needs(cluster.LevelDatabaseSettings, func(c JoinProject) bool { return len(c.Member.Owned.Settings) > 0 }),
 	needs(cluster.LevelInheritPatterns, func(c SetReviews) bool { return c.inheritsByPattern() }),
+	needs(cluster.LevelHangs, func(c ApplyPlan) bool { return len(c.Plan.Hangs)+len(c.Plan.Cuts) > 0 }),
+	needs(cluster.LevelKeptAssets, func(c CreateRelease) bool {
+		return c.Rollout.Assets != "" || c.Declaration != nil && c.Declaration.Rollout.Assets != ""
+	}),
 	needs(cluster.LevelLiveMoves, func(c BeginCopy) bool { return c.Copy.IsLiveMove() || c.Copy.Part != 0 }),
 	needs(cluster.LevelOffers, func(c AdoptVolume) bool { return c.Held.Location.Path() != "" }),
 	needs(cluster.LevelOffers, func(c BeginCopy) bool { return c.Disk != "" }),

@@ -37,10 +37,19 @@ var addedSinceFormat4 = map[string]string{
 
 	"cluster.Observation.symptom": "Downgrade removes it",
 	"cluster.Failure.symptom":     "it comes from a stored observation",
-	"cluster.Event.args":          "it is set from level 6 on",
-	"command.Audit.Args":          "Downgrade removes it",
-	"cluster.Build.cause":         "it comes from FinishBuild.Cause",
-	"command.FinishBuild.Cause":   "Downgrade removes it",
+
+	"cluster.Allocation.hang":          "its command needs level 6",
+	"cluster.Allocation.cut":           "its command needs level 6",
+	"cluster.Plan.hangs":               "its command needs level 6",
+	"cluster.Plan.cuts":                "its command needs level 6",
+	"cluster.Rollout.assets":           "its command needs level 6",
+	"cluster.TrafficRules.deny_agents": "its command needs level 6",
+	"cluster.TrafficRules.deny_paths":  "its command needs level 6",
+	"cluster.TrafficRules.log_address": "its command needs level 6",
+	"cluster.Event.args":               "it is set from level 6 on",
+	"command.Audit.Args":               "Downgrade removes it",
+	"cluster.Build.cause":              "it comes from FinishBuild.Cause",
+	"command.FinishBuild.Cause":        "Downgrade removes it",
 
 	"cluster.App.volume_resets":         "it is set from level 6 on",
 	"cluster.Deployment.traffic_change": "it is set from level 6 on",

@@ -74,6 +74,12 @@ func (c SetTraffic) ownRules(s *cluster.State, app *cluster.App, was, now cluste
 		if len(c.Claim.Deny) > 0 {
 			was.Deny = nil
 		}
+		if len(c.Claim.DenyAgents) > 0 {
+			was.DenyAgents = nil
+		}
+		if len(c.Claim.DenyPaths) > 0 {
+			was.DenyPaths = nil
+		}
 	}
 	return new(app.OwnTraffic.AfterCommand(was, now))
 }

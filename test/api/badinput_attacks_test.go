@@ -85,6 +85,9 @@ var bodies = map[string]string{
 	"set-autoscale": `{"min":1,"max":3,"idle_ns":600000000000,"schedule":["0 8 * * 1-5=1"],"query":"sum(jobs)","target":5,"cpu":70,"memory":80,"host_cpu":85,"rps":50,"in_flight":20,"p95_ns":250000000,"down_window_ns":300000000000}`,
 	"change-traffic": `{"user":"staging","password":"correct horse","allow":["192.0.2.0/24"],"deny":["192.0.2.7"],"rate":"20/s","sticky":false,"cache":true,"cache_all":false,` +
 		`"timeout":"5m","idle_timeout":"10m","max_body":"10M","max_connections":"500","headers":["A: b"],"set_headers":["C: d"],` +
+		`"deny_agents":["ExampleBot"],"deny_paths":["/wp-admin"],"log_address":"short",` +
+		`"block":{"addresses":["192.0.2.8"],"agents":["OtherBot"],"paths":["/a"]},` +
+		`"unblock":{"addresses":["192.0.2.9"],"agents":["ThirdBot"],"paths":["/b"]},` +
 		`"sign_in":true,"except":["/webhooks"]}`,
 	"create-visit":    `{"confirmed":false,"app":"blog","url":"https://blog.localhost/","browser":"0123456789abcdef0123456789abcdef"}`,
 	"set-maintenance": `{"on":false,"page":"<h1>Back soon</h1>"}`,
