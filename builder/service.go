@@ -26,6 +26,8 @@ type Service struct {
 	Secrets map[string]cluster.Redacted
 	// HasCommand accepts an image without a command.
 	HasCommand bool
+	// Assets is cluster.Rollout.Assets, which the leader applies after the build.
+	Assets string `cbor:"-"`
 }
 
 // secrets returns Secrets. s may be nil.

@@ -24,10 +24,14 @@ import (
 type imageParts struct {
 	settings map[string]any // of its containers
 	layers   []cluster.Content
+	blobs    []descriptor // of layers
+	config   cluster.Content
+	// own is the number of layers from the build. One with the assets of earlier builds may follow.
+	own int
 }
 
 // Equivalent reports whether two images have the same container settings and the same files. It ignores timestamps and
-// package managers' logs, which differ in every build.
+// package managers' logs, which differ in every build, and the assets of earlier builds.
 func (r *Registry) Equivalent(ctx context.Context, a, b cluster.Image) (bool, error) {
 	s := r.contents
 	x, err := s.parts(a.Manifest())
@@ -38,10 +42,10 @@ func (r *Registry) Equivalent(ctx context.Context, a, b cluster.Image) (bool, er
 	if err != nil {
 		return false, err
 	}
-	if len(x.layers) != len(y.layers) || !reflect.DeepEqual(x.settings, y.settings) {
+	if x.own != y.own || !reflect.DeepEqual(x.settings, y.settings) {
 		return false, nil
 	}
-	for i := range x.layers {
+	for i := range x.own {
 		if x.layers[i].Digest == y.layers[i].Digest {
 			continue
 		}
@@ -62,7 +66,7 @@ func (s *contents) parts(c cluster.Content) (*imageParts, error) {
 	type piece struct{ Digest string }
 	var m struct {
 		Config    piece
-		Layers    []piece
+		Layers    []descriptor
 		Manifests []struct {
 			piece
 			Platform struct{ OS string }
@@ -87,11 +91,14 @@ func (s *contents) parts(c cluster.Content) (*imageParts, error) {
 	if m.Config.Digest == "" {
 		return nil, fmt.Errorf("read manifest %s: none of the listed images is stored here", c)
 	}
-	p := &imageParts{}
+	p := &imageParts{blobs: m.Layers, own: len(m.Layers), config: cluster.Content{Repository: c.Repository, Digest: m.Config.Digest}}
 	for _, l := range m.Layers {
 		p.layers = append(p.layers, cluster.Content{Repository: c.Repository, Digest: l.Digest})
 	}
-	p.settings, err = s.settings(cluster.Content{Repository: c.Repository, Digest: m.Config.Digest})
+	if p.own > 0 && s.hasAssetLayer(p.config) {
+		p.own--
+	}
+	p.settings, err = s.settings(p.config)
 	return p, err
 }
 

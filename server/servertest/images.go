@@ -220,3 +220,8 @@ func NewHostWithTags(t *testing.T) *Host {
 	h.Agent.Disk.With(func() { h.Agent.Disk.Dump = "rows" })
 	return h
 }
+
+// KeepAssets finds no assets.
+func (*StubImages) KeepAssets(_ context.Context, image, _ cluster.Image, _ string) (registry.KeptAssets, error) {
+	return registry.KeptAssets{Image: image}, nil
+}

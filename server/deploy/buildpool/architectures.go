@@ -23,6 +23,14 @@ import (
 // A further architecture that fails is a warning, because not every app is portable. It is an error if the source is at
 // fault and the current release has that architecture.
 func (p *Pool) Build(ctx context.Context, job Job) (*builder.Result, error) {
+	result, err := p.buildAll(ctx, job)
+	if err == nil {
+		p.keepAssets(ctx, job, result)
+	}
+	return result, err
+}
+
+func (p *Pool) buildAll(ctx context.Context, job Job) (*builder.Result, error) {
 	if job.Source == nil {
 		return (&run{Pool: p, job: job, request: job.Request}).buildHere(ctx)
 	}

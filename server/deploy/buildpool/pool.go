@@ -17,6 +17,7 @@ import (
 type Images interface {
 	Build(ctx context.Context, r builder.Request) (*builder.Result, error)
 	Import(ctx context.Context, r builder.Request, from registry.Sources, image cluster.Image) (cluster.Image, error)
+	KeepAssets(ctx context.Context, image, previous cluster.Image, dir string) (registry.KeptAssets, error)
 }
 
 // Config configures a Pool.

@@ -279,3 +279,7 @@ func TestOnlyAVolumeKeepsTheArchitectureOfAClosedNode(t *testing.T) {
 		}
 	})
 }
+
+func (buildFunc) KeepAssets(_ context.Context, image, _ cluster.Image, _ string) (registry.KeptAssets, error) {
+	return registry.KeptAssets{Image: image}, nil
+}

@@ -160,6 +160,7 @@ func (p Pipeline) buildRequest(app *cluster.App, dir string, src Source, o relea
 	if d := o.Declaration; d != nil {
 		req.Service = new(*cmp.Or(src.Options, &builder.Service{}))
 		req.Service.HasCommand = len(d.Processes[d.Type()].Command) > 0
+		req.Service.Assets = d.Rollout.Assets
 		if req.Service.Dockerfile != "" || req.Service.Inline != "" {
 			return req, nil // as in Docker Compose, the environment of a service is not passed to its own Dockerfile
 		}

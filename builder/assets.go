@@ -1,0 +1,49 @@
+package builder
+
+import (
+	"context"
+	"path"
+	"strings"
+	"time"
+
+	"paas/builder/registry"
+	"paas/builder/site"
+	"paas/cluster"
+)
+
+const (
+	// assetTime is how long further builds keep an asset after the first build without it.
+	assetTime = 24 * time.Hour
+	// MaxAssetBytes limits the old assets in an image.
+	MaxAssetBytes = 100 << 20
+)
+
+// KeepAssets adds the files in dir that only previous has to an image, for pages that were loaded before the deployment.
+// An empty dir means the hashed assets of a static site. It needs no engine, so it works for every build method and node.
+func (b *Builder) KeepAssets(ctx context.Context, image, previous cluster.Image, dir string) (registry.KeptAssets, error) {
+	assets := registry.Assets{Dir: dir, Match: mayOutliveBuild, Now: time.Now(), MaxAge: assetTime, MaxBytes: MaxAssetBytes}
+	if dir == "" {
+		assets.Dir, assets.Match, assets.SkipBase = site.Folder, site.IsHashedAsset, true
+	}
+	if err := b.Ensure(ctx, previous); err != nil {
+		return registry.KeptAssets{}, err
+	}
+	end, err := b.registry.BeginPush(ctx)
+	if err != nil {
+		return registry.KeptAssets{}, err
+	}
+	defer end()
+	kept, err := b.registry.KeepAssets(ctx, image, previous, assets)
+	if err == nil {
+		b.registry.Touch(kept.Image)
+	}
+	return kept, err
+}
+
+// mayOutliveBuild excludes pages, programs and manifests. Sprockets, for example, would pick any of two manifests.
+func mayOutliveBuild(name string) bool {
+	name = strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".br")
+	ext := path.Ext(name)
+	manifest := ext == ".json" && strings.Contains(path.Base(name), "manifest")
+	return !strings.Contains("/"+name, "/.") && ext != ".html" && ext != ".php" && !manifest
+}
