@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strconv"
+	"strings"
 	"time"
 
 	"paas/cluster"
@@ -94,6 +95,10 @@ var (
 	failAddress = failure{status: http.StatusForbidden, code: "H-address", title: "Access denied",
 		text:   "Your IP address is not allowed to access this site.",
 		advice: "See the IP allowlist and denylist with", run: "paas traffic"}
+	failAgent = failure{status: http.StatusForbidden, code: "H-agent", title: "Access denied",
+		text: "Your user agent is not allowed to access this site.", advice: "See the denied user agents with", run: "paas traffic"}
+	failPath = failure{status: http.StatusForbidden, code: "H-path", title: "Access denied",
+		text: "This path is blocked.", advice: "See the denied paths with", run: "paas traffic"}
 	failRate = failure{status: http.StatusTooManyRequests, code: "H-rate", title: "Too many requests",
 		text:   "Your IP address has exceeded this site's rate limit.",
 		advice: "See the rate limit with", run: "paas traffic"}
@@ -177,10 +182,15 @@ func (rt *route) applyRules(ex *exchange) (failure, bool) {
 	client, _ := netip.ParseAddr(ex.client)
 	switch v := rt.rules.Admit(client, ex.fields, ex.start); v.Reason {
 	case access.Admitted:
+		if len(rt.Traffic.DenyPaths) > 0 && !rt.admitPath(ex) {
+			return failPath, false
+		}
 		if ex.sticks = rt.Traffic.Sticky; ex.sticks {
 			ex.token = readToken(ex.fields.Get("cookie"))
 		}
 		return failure{}, true
+	case access.DeniedAgent:
+		return failAgent, false
 	case access.RateLimited:
 		f := failRate.withRetryAfter(v.RetryAfter)
 		return f.because("Your IP address has exceeded the rate limit of %s.", formatRate(rt.Traffic.Rate)), false
@@ -193,4 +203,15 @@ func (rt *route) applyRules(ex *exchange) (failure, bool) {
 	default:
 		return failAddress, false
 	}
+}
+
+// admitPath checks the path, as the app receives it, against the denied ones.
+func (rt *route) admitPath(ex *exchange) bool {
+	path, _, _ := strings.Cut(ex.target(), "?")
+	if rt.Strip {
+		path = path[len(rt.Path):]
+	}
+	ex.fields.DropAlike("x-original-url") // some frameworks prefer these to the path
+	ex.fields.DropAlike("x-rewrite-url")
+	return !rt.rules.DeniesPath(path)
 }

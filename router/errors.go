@@ -64,7 +64,7 @@ var (
 // failureCodes are those that are counted for an app.
 var failureCodes = [...]string{failSlowClient.code, failBroken.code, failConnect.code, failNoReplica.code, failIdle.code, failBusy.code, failTimeout.code,
 	failPassword.code, failAddress.code, failRate.code, failGuesses.code, failStopped.code, failMaintenance.code,
-	failLargeBody.code, failConnections.code, failSignIn.code}
+	failLargeBody.code, failConnections.code, failSignIn.code, failDrain.code, failAgent.code, failPath.code}
 
 // because is f with a text about this time.
 func (f failure) because(format string, args ...any) failure {
@@ -170,7 +170,8 @@ var errCutShort = errors.New("the response headers were truncated")
 func (r *Router) explain(ex *exchange, err error, why cause) (failure, bool) {
 	f, ok := r.faultOf(ex, err, why)
 	if ok {
-		r.log.Debug("request failed", "host", ex.host, "code", f.code, "request", ex.id, "client", ex.client, "err", err)
+		r.log.Debug("request failed", "host", ex.host, "code", f.code, "request", ex.id,
+			"client", ex.policy.loggedAddress(ex.client), "err", err)
 	}
 	return f, ok
 }
@@ -211,6 +212,8 @@ func (r *Router) faultOf(ex *exchange, err error, why cause) (failure, bool) {
 		return failTimeout.because("A replica did not start responding within %gs.", ex.policy.firstByteLimit(&r.limits).Seconds()), true
 	case ex.outlived():
 		return failDeadline, true
+	case ex.cutByDrain():
+		return failDrain, true
 	}
 	c.broken.Add(1)
 	return failBroken, true

@@ -24,6 +24,7 @@ type exchange struct {
 	origin
 	route         *route        // that admitted it
 	fields        requestHeader // that the client sent
+	agent         string        // the User-Agent, if fields does not keep it until the end
 	sticks        bool          // the app wants clients to stay with a replica
 	noIndex       bool          // responses get X-Robots-Tag
 	token         string        // of the replica that the client was at

@@ -168,7 +168,11 @@ func (r *Router) sendOn(c *upstream.Conn, q *request) (stale bool, err error) {
 	}
 	stale = c.Stale()
 	q.progress.stopWaiting()
-	c.Done(false)
+	if why := q.progress.endCause(); q.upload == nil && (why == endedLate || why == endedGone) {
+		r.replicas.Abandon(c)
+	} else {
+		c.Done(false)
+	}
 	return stale, err
 }
 
@@ -182,7 +186,7 @@ func (r *Router) roundTrip1(c *upstream.Conn, q *request) error {
 		return err
 	}
 	if q.upload != nil {
-		q.upload(&http1Body{conn: c.NetConn(), chunked: q.chunked})
+		q.upload(&http1Body{conn: c.NetConn(), replica: c.Replica(), begun: time.Now(), chunked: q.chunked})
 	} else {
 		q.progress.requestSent.Store(max(1, int64(r.clock.Now())))
 	}
@@ -192,11 +196,19 @@ func (r *Router) roundTrip1(c *upstream.Conn, q *request) error {
 // http1Body writes a request body to a replica over HTTP/1.
 type http1Body struct {
 	conn    net.Conn
+	replica *upstream.Replica
+	begun   time.Time
 	chunked bool
 	buf     []byte
 }
 
+// longUpload is the age from which an upload is a sign of life. The kernel accepts a short one for a frozen process too.
+const longUpload = 10 * time.Second
+
 func (b *http1Body) Write(p []byte) (int, error) {
+	if time.Since(b.begun) > longUpload {
+		b.replica.NoteTransfer()
+	}
 	if !b.chunked {
 		return b.conn.Write(p)
 	}

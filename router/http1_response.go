@@ -99,6 +99,7 @@ func (s *http1Conn) copy(a reply, out []byte, chunked bool) (spare []byte, whole
 		var data []byte
 		var err error
 		if data, done, err = a.Part(wait); err != nil {
+			s.ex.noteTruncation(s.progress.endCause())
 			_, _ = s.write(out) // then the connection is closed without a valid end
 			return out, false
 		}

@@ -55,6 +55,7 @@ func (s *http1Conn) upgrade(a reply) bool {
 
 func (t *tunnel) start() {
 	s, replica := t.client, t.replica.NetConn()
+	s.ex.agent = printableAgent(s.head.Get("user-agent"))
 	s.head = wire.Head{Method: bytes.Clone(s.head.Method), Target: bytes.Clone(s.head.Target)} // for the request log
 	s.resume()
 	t.up = direction{tunnel: t, from: s.r.poller.NewReader(s.conn), to: replica, early: bytes.Clone(s.buf[s.i:s.n])}
@@ -131,6 +132,7 @@ func (d *direction) write(p []byte) (err error) {
 	if d == &d.tunnel.up {
 		return nil
 	}
+	d.tunnel.client.ex.up.NoteTransfer()
 	return err
 }
 

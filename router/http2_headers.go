@@ -1,6 +1,7 @@
 package router
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -180,6 +181,8 @@ func (h *headerDecoder) addField(f hpack.HeaderField, kind wire.Kind) bool {
 		return true
 	}
 	switch f.Name {
+	case "user-agent":
+		h.st.ex.agent = cmp.Or(h.st.ex.agent, f.Value)
 	case "cookie": // RFC 9113, 8.2.3
 		if len(h.cookie) > 0 {
 			h.cookie = append(h.cookie, "; "...)

@@ -93,6 +93,7 @@ func trailerBlock(lines []byte) (block []byte) {
 // abortResponse ends a response that the replica did not finish. gRPC clients get a status in the trailers, because
 // they cannot interpret a reset.
 func (st *stream) abortResponse(block []byte) bool {
+	st.ex.noteTruncation(st.progress.endCause())
 	if !st.ex.grpc {
 		st.conn.reset(st.id, http2.ErrCodeInternal)
 		return false
@@ -104,6 +105,8 @@ func (st *stream) abortResponse(block []byte) bool {
 		f.advice, f.run = failIdleTimeout.advice, failIdleTimeout.run
 	case st.ex.outlived():
 		f = failDeadline
+	case st.ex.failed == failDrain.code:
+		f = failDrain
 	}
 	if block != nil && st.send(block, nil, false) != nil {
 		return false

@@ -20,19 +20,27 @@ type policy struct {
 	headers       []wire.Field
 	names         []string // of headers, in lower case
 	private       bool     // shared caches must not store responses
+	logAddress    cluster.AddressLogging
 }
 
 func newPolicy(t *cluster.TrafficRules) *policy {
 	if t == nil || len(t.HTTPSettings()) == 0 && !t.SignIn {
 		return nil
 	}
-	p := &policy{timeout: t.Timeout, idle: t.IdleTimeout, maxBodyBytes: t.MaxBodyBytes, private: t.SignIn}
+	p := &policy{timeout: t.Timeout, idle: t.IdleTimeout, maxBodyBytes: t.MaxBodyBytes, private: t.SignIn, logAddress: t.LogAddress}
 	for _, line := range t.Headers {
 		name, value, _ := strings.Cut(line, ": ")
 		p.headers = append(p.headers, wire.Field{Name: []byte(name), Value: []byte(value), Kind: wire.Plain})
 		p.names = append(p.names, strings.ToLower(name))
 	}
 	return p
+}
+
+func (p *policy) loggedAddress(client string) string {
+	if p == nil {
+		return client
+	}
+	return p.logAddress.Apply(client)
 }
 
 // ownTimeout returns the timeout that the app has set, or 0.

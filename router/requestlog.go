@@ -7,6 +7,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/logline"
+	"paas/router/wire"
 )
 
 const (
@@ -48,14 +49,14 @@ func lineOf(ex *exchange, method string, rawPath []byte, now time.Time) logline.
 	path, status, level := encodePath(rawPath[:min(len(rawPath), maxPath)]), strconv.Itoa(ex.status), "info"
 	switch {
 	case ex.closed:
-	case ex.failed != "" && byRule(ex.status):
+	case ex.failed != "" && byRule(ex.status), ex.failed == failDrain.code && ex.status < 500:
 		level = "warn"
 	case ex.failed != "" || ex.status >= 500:
 		level = "error"
 	}
 	took := milliseconds(now.Sub(ex.start))
 	text := method + " " + path + " " + status + " " + took + " ms"
-	f := make([]string, 0, 24) // with the replica and the cache
+	f := make([]string, 0, 28) // with the replica and the cache
 	f = append(f, "level", level, "method", method, "path", path, "status", status, "ms", took, "request", ex.id,
 		"host", ex.host, "protocol", ex.protocol, "bytes", strconv.FormatInt(ex.sent, 10))
 	if ex.replica != "" {
@@ -72,16 +73,45 @@ func lineOf(ex *exchange, method string, rawPath []byte, now time.Time) logline.
 		text += " (paas traffic set --" + ex.exceeded + ")"
 		f = append(f, "setting", ex.exceeded)
 	}
-	if level == "warn" { // the address helps to find clients that are refused by mistake
-		text += " " + ex.client
-		f = append(f, "client", ex.client)
+	if ex.failed == failDrain.code {
+		text += " (cut off by a deployment or restart; raise [deploy] drain)"
+		f = append(f, "setting", "drain")
+	}
+	if client := ex.policy.loggedAddress(ex.client); client != "" {
+		if f = append(f, "client", client); level == "warn" && byRule(ex.status) {
+			text += " " + client // it helps to find clients that are refused by mistake
+		}
+	}
+	if agent := ex.loggedAgent(); agent != "" {
+		f = append(f, "user_agent", agent)
 	}
 	return logline.Entry{At: now.UnixNano(), Text: text, Fields: f}
 }
 
+func (ex *exchange) loggedAgent() string {
+	if head, ok := ex.fields.(*wire.Head); ok && ex.agent == "" {
+		return printableAgent(head.Get("user-agent"))
+	}
+	return printableAgent(ex.agent)
+}
+
+// printableAgent returns a copy of a user agent that is safe to show, and that a rule can deny.
+func printableAgent[T string | []byte](agent T) string {
+	var room [cluster.MaxAgentBytes]byte
+	text := room[:copy(room[:], agent)]
+	for i, c := range text {
+		if c < ' ' || c > '~' {
+			text[i] = '?'
+		}
+	}
+	return string(text)
+}
+
 // milliseconds formats d with one decimal place.
 func milliseconds(d time.Duration) string {
-	return strconv.FormatFloat(float64(d)/float64(time.Millisecond), 'f', 1, 64)
+	var room [24]byte
+	tenths := (max(d, 0).Microseconds() + 50) / 100
+	return string(append(strconv.AppendInt(room[:0], tenths/10, 10), '.', byte('0'+tenths%10)))
 }
 
 // take empties the buffer. At most once per second, it adds the number of dropped requests.

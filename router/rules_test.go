@@ -192,8 +192,8 @@ func TestAddressesAndRates(t *testing.T) {
 			t.Errorf("%q is nowhere in %.3000s", want, text)
 		}
 	}
-	if n, refused := strings.Count(text, "client "), strings.Count(text, "level warn"); n != refused {
-		t.Errorf("%d lines name the client, want the %d of refused requests", n, refused)
+	if n, refused := strings.Count(text, "client "), strings.Count(text, "level warn"); n != refused+8 {
+		t.Errorf("%d lines name the client, want %d refused and 8 served requests", n, refused)
 	}
 	if r.Traffic()[0].Requests != 8 {
 		t.Errorf("%d requests count as load, want the 8 that reached the app", r.Traffic()[0].Requests)

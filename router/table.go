@@ -161,6 +161,9 @@ func (r *Router) Status() cluster.RouterStatus {
 				s.Silent = map[cluster.AllocationID]time.Time{}
 			}
 			s.Silent[u.Allocation] = since
+			if u.Hung() {
+				s.Hung = append(s.Hung, u.Allocation)
+			}
 		}
 		n := u.InFlight()
 		if n == 0 || r.usage.allocations[u.Allocation] > 0 {
@@ -171,6 +174,7 @@ func (r *Router) Status() cluster.RouterStatus {
 		}
 		s.InFlight[u.Allocation] += int(n)
 	}
+	slices.Sort(s.Hung)
 	r.replicas.Prune()
 	s.Waiting = r.waitingLocked()
 	return s

@@ -51,7 +51,10 @@ func (st *stream) tunnel(c *upstream.Conn) bool {
 		st.upload(&upgradedBody{c.NetConn()})
 	}()
 	left := c.Detach()
-	send := func(p []byte) error { return st.send(nil, p, false) }
+	send := func(p []byte) error {
+		st.ex.up.NoteTransfer()
+		return st.send(nil, p, false)
+	}
 	if len(left) == 0 || send(left) == nil {
 		_ = s.r.pump(send, c.NetConn()) // a read error ends the stream too, and a failed send fails again below
 	}

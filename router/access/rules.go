@@ -24,6 +24,7 @@ type Reason uint8
 const (
 	Admitted       Reason = iota
 	DeniedAddress         // the client is on the deny list, or not on the allow list
+	DeniedAgent           // the User-Agent contains a denied text
 	RateLimited           // the client exceeded the app's rate limit
 	WrongPassword         // the credentials are missing or wrong
 	TooManyGuesses        // the client has tried too many passwords
@@ -41,6 +42,8 @@ type Rules struct {
 	source      cluster.TrafficRules
 	hash        string
 	allow, deny []netip.Prefix
+	agents      [][]byte   // denied, in lower case
+	paths       []string   // likewise
 	rate        *limiter   // nil without a rate limit
 	auth        *basicAuth // nil without a password
 }
@@ -60,6 +63,7 @@ func NewRules(rt *cluster.Route, old *Rules, passwords *identity.Passwords) *Rul
 		source: *rt.Traffic, hash: rt.PasswordHash, allow: prefixes(rt.Traffic.Allow), deny: prefixes(rt.Traffic.Deny),
 		rate: old.rate, auth: old.auth,
 	}
+	n.compileDenied()
 	if n.source.Rate == (cluster.Rate{}) {
 		n.rate = nil
 	} else if n.rate == nil || n.source.Rate != old.source.Rate {
@@ -89,6 +93,9 @@ func (r *Rules) Admit(client netip.Addr, h Header, at time.Time) Verdict {
 	within := func(p netip.Prefix) bool { return p.Contains(client) }
 	if slices.ContainsFunc(r.deny, within) || len(r.source.Allow) > 0 && !slices.ContainsFunc(r.allow, within) {
 		return Verdict{Reason: DeniedAddress}
+	}
+	if len(r.agents) > 0 && r.deniesAgent(h.Get("user-agent")) {
+		return Verdict{Reason: DeniedAgent}
 	}
 	if r.rate != nil {
 		if wait := r.rate.take(client, at); wait > 0 {

@@ -16,6 +16,7 @@ import (
 // connPool holds the idle HTTP/1 connections to one replica. No goroutine watches them; the request that takes one
 // checks that it is still usable.
 type connPool struct {
+	replica     *Replica
 	dial        func(context.Context) (net.Conn, error)
 	clock       *socket.Sweeper
 	buffers     *wire.BufferPool
@@ -133,6 +134,9 @@ func (c *Conn) RoundTrip(request, method []byte) (err error) {
 
 // NetConn returns the underlying connection.
 func (c *Conn) NetConn() net.Conn { return c.conn }
+
+// Replica returns the other end of c.
+func (c *Conn) Replica() *Replica { return c.pool.replica }
 
 // Reused reports whether c has served an earlier request.
 func (c *Conn) Reused() bool { return c.reused }
@@ -262,6 +266,7 @@ func (c *Conn) Part(wait bool) (data []byte, done bool, err error) {
 			}
 			return nil, false, errors.Join(io.ErrUnexpectedEOF, err)
 		}
+		c.pool.replica.NoteTransfer()
 	}
 }
 

@@ -1,6 +1,7 @@
 package upstream
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"net"
@@ -29,15 +30,17 @@ type Replica struct {
 	cluster.Upstream
 	ejection
 	silence
-	backlog  backlog
-	standing standing
-	stats    atomic.Pointer[Stats] // nil unless the app has a canary
-	host     *remote               // nil for this host, or if hosts are not probed
-	held     atomic.Int64          // holders, and retiredBit
-	h2c      *http.Transport
-	conns    *connPool
-	changed  func() // Config.Changed
-	listed   int    // calls of Set.List without Unlist; guarded by Set.mu
+	hang
+	retiredAt atomic.Int64 // Unix nanoseconds
+	backlog   backlog
+	standing  standing
+	stats     atomic.Pointer[Stats] // nil unless the app has a canary
+	host      *remote               // nil for this host, or if hosts are not probed
+	held      atomic.Int64          // holders, and retiredBit
+	h2c       *http.Transport
+	conns     *connPool
+	changed   func() // Config.Changed
+	listed    int    // calls of Set.List without Unlist; guarded by Set.mu
 }
 
 func keyOf(u cluster.Upstream) replicaKey {
@@ -73,8 +76,17 @@ func (u *Replica) Release() {
 
 // retire refuses new holders and closes idle connections. The rest are closed when the last holder leaves.
 func (u *Replica) retire() {
+	u.retiredAt.Store(time.Now().UnixNano())
 	u.held.Or(retiredBit)
+	u.endWaits()
 	u.closeIdle()
+}
+
+// Drained reports whether u has been outside the table for its whole drain time, after which it is stopped.
+func (u *Replica) Drained(now time.Time) bool {
+	drain := cmp.Or(u.Drain, cluster.DefaultDrain)
+	drain -= min(drain/2, 2*time.Second) // the leader's clock started before the table arrived
+	return u.held.Load()&retiredBit != 0 && now.UnixNano()-u.retiredAt.Load() >= int64(drain)
 }
 
 // closeIdle closes the connections without a request in flight.

@@ -51,6 +51,8 @@ type Set struct {
 	remotes   map[cluster.NodeID]*remote // the hosts of upstreams
 	// unusual has all of upstreams that are retired or silent, and others until the next Prune.
 	unusual map[*Replica]bool
+	// awaitLate starts a goroutine for an abandoned request. It is nil outside of Run.
+	awaitLate func(*Conn)
 }
 
 // NewSet returns an empty Set.
@@ -82,7 +84,7 @@ func (s *Set) List(u cluster.Upstream) *Replica {
 		host := s.remoteLocked(u.Node)
 		up = &Replica{Upstream: u, host: host, h2c: s.newTransport(u, host), changed: s.config.Changed}
 		up.conns = &connPool{
-			clock: s.config.Clock, buffers: s.config.Buffers, idleTimeout: s.config.IdleTimeout,
+			replica: up, clock: s.config.Clock, buffers: s.config.Buffers, idleTimeout: s.config.IdleTimeout,
 			dial: func(ctx context.Context) (net.Conn, error) { return s.connect(ctx, u, host) },
 		}
 		s.upstreams[key] = up
@@ -181,8 +183,7 @@ func (s *Set) ExpireIdle() {
 // is no evidence either way; pings detect silence.
 func (s *Set) Failed(up *Replica, err error) {
 	var dial *DialError
-	var timeout net.Error
-	if !errors.Is(err, context.Canceled) && !(errors.As(err, &timeout) && timeout.Timeout()) {
+	if !errors.Is(err, context.Canceled) && !timedOut(err) {
 		up.markAlive()
 	}
 	if !errors.As(err, &dial) || errors.Is(err, context.Canceled) || errors.Is(err, ErrNodeFull) {

@@ -67,6 +67,8 @@ func (s *silence) suspicious(now time.Time, after time.Duration) bool {
 func (s *Set) listen(ctx context.Context) error {
 	var pings sync.WaitGroup
 	defer pings.Wait()
+	s.setAwaitLate(func(c *Conn) { pings.Go(func() { c.awaitLateResponse(ctx) }) })
+	defer s.setAwaitLate(nil)
 	for {
 		select {
 		case now := <-wait.Tick(s.config.SilenceTimeout / 2):
@@ -74,7 +76,8 @@ func (s *Set) listen(ctx context.Context) error {
 			for _, u := range s.suspects(now) {
 				pings.Go(func() {
 					defer u.pinging.Store(false)
-					s.ping(ctx, u)
+					s.ping(ctx, u, &pings)
+					u.judgeHang(time.Now())
 				})
 			}
 		case <-ctx.Done():
@@ -100,14 +103,34 @@ func (s *Set) suspects(now time.Time) (out []*Replica) {
 
 // ping asks u for nothing: "OPTIONS *" is what RFC 9110, 9.3.7, has for that, and
 // servers answer it, well or badly, without the app's doing. Any answer will do.
-func (s *Set) ping(ctx context.Context, u *Replica) {
-	once, cancel := context.WithTimeout(ctx, s.config.SilenceTimeout)
-	defer cancel()
-	err := s.pingOnce(once, u)
+//
+// An unanswered ping stays open, and the next one is sent only after pingInterval. More would lengthen the queue of a busy
+// worker.
+func (s *Set) ping(ctx context.Context, u *Replica, open *sync.WaitGroup) {
+	var ended chan struct{}
+	since := u.since.Load()
+	if target := u.nextPing(time.Now()); target != "" {
+		ended = make(chan struct{})
+		u.openPings.Add(1)
+		open.Go(func() {
+			defer u.openPings.Add(-1)
+			ctx, cancel := u.whileListed(ctx)
+			defer cancel()
+			if err := s.pingOnce(ctx, u, target); ctx.Err() == nil && !timedOut(err) {
+				u.markAlive() // refused or broken is an answer: it counts elsewhere
+				close(ended)
+			}
+		})
+	}
+	select {
+	case <-ended:
+		return
+	case <-ctx.Done():
+		return
+	case <-time.After(s.config.SilenceTimeout):
+	}
 	switch {
-	case ctx.Err() != nil:
-	case err == nil || once.Err() == nil: // refused or broken is an answer: it counts elsewhere
-		u.markAlive()
+	case u.since.Load() != since: // it has responded to something else
 	case u.host != nil && u.host.out.Load(): // the host was lost during the ping, which says nothing about the replica
 	case !u.mute.Swap(true):
 		s.noteSilent(u)
@@ -121,9 +144,13 @@ func (s *Set) ping(ctx context.Context, u *Replica) {
 	}
 }
 
-func (s *Set) pingOnce(ctx context.Context, u *Replica) error {
+func (s *Set) pingOnce(ctx context.Context, u *Replica, target string) error {
+	method := http.MethodGet
+	if target == "*" {
+		method = http.MethodOptions
+	}
 	if u.Protocol == cluster.ProtocolH2C {
-		req := &http.Request{Method: http.MethodOptions, URL: &url.URL{Scheme: "http", Host: "replica", Opaque: "*"}, Host: u.Address,
+		req := &http.Request{Method: method, URL: &url.URL{Scheme: "http", Host: "replica", Opaque: target}, Host: u.Address,
 			Header: http.Header{"User-Agent": {"paas-router/1"}}}
 		resp, err := u.h2c.RoundTrip(req.WithContext(ctx))
 		if err == nil {
@@ -138,7 +165,8 @@ func (s *Set) pingOnce(ctx context.Context, u *Replica) error {
 	defer func() { _ = conn.Close() }() // nothing more is wanted of it
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(socket.PastDeadline()) })
 	defer stop()
-	if _, err := fmt.Fprintf(conn, "OPTIONS * HTTP/1.1\r\nHost: %s\r\nUser-Agent: paas-router/1\r\nConnection: close\r\n\r\n", u.Address); err != nil {
+	if _, err := fmt.Fprintf(conn, "%s %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: paas-router/1\r\nConnection: close\r\n\r\n",
+		method, target, u.Address); err != nil {
 		return err
 	}
 	_, err = conn.Read(make([]byte, 1))

@@ -1,0 +1,108 @@
+package router
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"paas/cluster"
+	"paas/internal/testutil/memnet"
+	"paas/internal/wait"
+)
+
+// rawApp handles a request, and does not notice that its client leaves. sleep ends early when the test does.
+type rawApp func(c net.Conn, r *http.Request, sleep func(time.Duration))
+
+// serveRaw makes app the replica, with a number of workers that each take one connection at a time.
+func (b *bubble) serveRaw(t *testing.T, workers int, app rawApp) {
+	var network memnet.Network
+	l, err := network.Listen("tcp", "10.0.0.1:80")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = l.Close() })
+	b.dial = func(ctx context.Context, _ cluster.Upstream) (net.Conn, error) {
+		return network.Dial(ctx, "tcp", "10.0.0.1:80")
+	}
+	busy := make(chan struct{}, workers)
+	serve := func(c net.Conn) {
+		busy <- struct{}{}
+		defer func() { _ = c.Close(); <-busy }()
+		if r, err := http.ReadRequest(bufio.NewReader(c)); err == nil {
+			app(c, r, func(d time.Duration) { _ = wait.Sleep(t.Context(), d) })
+		}
+	}
+	go func() {
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			go serve(c)
+		}
+	}()
+}
+
+const rawHead = "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n"
+
+// taking returns an app that takes d for all targets but one.
+func taking(d time.Duration, but string) rawApp {
+	return func(c net.Conn, r *http.Request, sleep func(time.Duration)) {
+		if r.RequestURI != but {
+			sleep(d)
+		}
+		_, _ = io.WriteString(c, rawHead)
+	}
+}
+
+func TestOnlyAReplicaWithoutSignsOfLifeIsHung(t *testing.T) {
+	download := func(c net.Conn, _ *http.Request, sleep func(time.Duration)) {
+		for range 20 {
+			_, _ = io.WriteString(c, rawHead)
+			sleep(10 * time.Second)
+		}
+	}
+	for name, tt := range map[string]struct {
+		workers int
+		app     rawApp
+		hung    bool
+	}{
+		"frozen":                      {100, taking(time.Hour, ""), true},
+		"slow":                        {100, taking(25*time.Second, ""), false},
+		"slow with a growing queue":   {1, taking(25*time.Second, ""), false},
+		"long polling":                {100, taking(time.Hour, "*"), false},
+		"ignores unknown paths":       {100, taking(time.Hour, "/"), false},
+		"one worker sends a download": {1, download, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			amongFrozen(t, func(t *testing.T, b *bubble) {
+				b.serveRaw(t, tt.workers, tt.app)
+				var clients sync.WaitGroup
+				defer clients.Wait()
+				c := b.client(t, "h2")
+				for second := range 180 {
+					if second%10 == 0 {
+						clients.Go(func() { _, _ = fetchAll(c, "https://a.localhost/page") })
+					}
+					time.Sleep(time.Second)
+					synctest.Wait()
+					if hung := len(b.r.Status().Hung) > 0; hung && (!tt.hung || second < 30) || !hung && tt.hung && second > 35 {
+						t.Errorf("after %d s, hung is %t", second, hung)
+						return
+					}
+				}
+			})
+		})
+	}
+}
+
+func fetchAll(c *http.Client, url string) ([]byte, error) {
+	resp, err := c.Get(url)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	return io.ReadAll(resp.Body)
+}
