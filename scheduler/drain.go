@@ -15,6 +15,7 @@ func (p *pass) sweep(v *appView) {
 		case cluster.DesiredDrain:
 			if p.drained(v, r) {
 				p.stop(r)
+				p.noteCut(v, r)
 			}
 		case cluster.DesiredStop:
 			if (r.node == nil || r.dead()) && !p.remembered(r) && !p.teaches(v, r) {
@@ -38,6 +39,14 @@ func (p *pass) drained(v *appView, r *replica) bool {
 	p.wakeDrain(r, deadline)
 	quiet := p.acks.silent == 0 || !p.patience(r.a.DesiredAt, routerPatience).After(p.now)
 	return quiet && p.acks.spoken(r.a.DesiredIndex) && p.acks.inFlight[r.a.ID] == 0
+}
+
+// noteCut reports the requests that r still has at the end of its drain time. More time would not help one that has failed.
+func (p *pass) noteCut(v *appView, r *replica) {
+	n := p.acks.inFlight[r.a.ID]
+	if n > 0 && r.healthy() && !r.lost() && !r.a.Hung() && p.state.Settings().FeatureLevel >= cluster.LevelHangs {
+		p.plan.Cuts = append(p.plan.Cuts, cluster.Cut{ID: r.a.ID, Requests: n, Drain: p.drainTime(v, r)})
+	}
 }
 
 // drainTime returns how long r may finish its requests. The default grows to the app's timeout, unless the app is

@@ -262,6 +262,8 @@ func (r *replica) look(ctx context.Context) (happening, []string) {
 		return nothing, nil // the watcher or the slow poll asks again
 	case !c.Running:
 		return r.exitedAs(ctx, c)
+	case c.ID == r.assignment().Hung && !r.pausedForCopy(c):
+		return r.endHung(ctx, c)
 	}
 	before := r.obs
 	r.see(c)

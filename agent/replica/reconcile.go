@@ -162,6 +162,7 @@ func (m *Reconciler) pass(ctx context.Context) (fresh bool, err error) {
 		return false, fmt.Errorf("list containers: %w", err)
 	}
 	m.updateSharing(set)
+	m.updateHung(set)
 	have := m.known()
 	for _, a := range diff(m.shared.life, set.Assignments, have, m.unswept(all)) {
 		if a.Kind == actionStart && a.Assignment.Run != nil && !fresh && have[a.ID].State < cluster.AllocationStarting {

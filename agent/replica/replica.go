@@ -84,6 +84,7 @@ type replica struct {
 	tries       int       // of fetching the image
 	healthyFrom time.Time // monotonic twin of obs.HealthySince
 	healthyFor  time.Duration
+	frozenAt    time.Time // when a restart last found its container paused
 	pid         int
 	memory      *pressure.Watch // nil unless its container runs
 	use         memoryUse

@@ -154,6 +154,9 @@ func allocationState(a *api.AllocationInfo, now time.Time) (display.Glyph, strin
 	if a.SilentSince.IsZero() {
 		return g, word
 	}
+	if a.Hung() && a.Healthy() {
+		word = cluster.AllocationUnhealthy.String()
+	}
 	return display.Bad, word + ", not answering for " + format.Age(now.Sub(a.SilentSince))
 }
 

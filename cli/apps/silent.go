@@ -10,8 +10,7 @@ import (
 	"paas/cluster/format"
 )
 
-// tellSilent names replicas that pass their check and answer no request. They are
-// the app's to look into, so none is ended: what hangs now may be seen in it only now.
+// tellSilent names replicas that pass their check and answer no request.
 func tellSilent(in *command.Invocation, list *api.ProcessList) {
 	found := answerless(list, time.Now())
 	if len(found) == 0 {

@@ -188,6 +188,8 @@ func statusOf(st *cluster.State, app *cluster.App) *api.AppInfo {
 		switch {
 		case a.Desired != cluster.DesiredRun || app.Canary != nil && a.Release == app.Canary.Release: // beside those that are wanted
 		case st.NodeLost(a.Node): // its last report is stale
+		case a.Hung():
+			in.Hung++
 		case a.Observed.State == cluster.AllocationHealthy:
 			in.Healthy++
 		case a.Observed.State == cluster.AllocationStarting && a.Observed.Restarts == 0:

@@ -51,7 +51,7 @@ func (m *Manager) Part() control.Part {
 	p, c := m.plane, m.config
 	return control.Part{
 		Always:  []control.Loop{{Name: "retention", Run: m.sweeper.Run}},
-		Leading: []control.Loop{{Name: "first-requests", Run: m.resolveProblems}},
+		Leading: []control.Loop{{Name: "first-requests", Run: m.resolveProblems}, {Name: "hangs", Run: m.watchHangs}},
 		API: func(s *api.Services) {
 			apps := &appService{
 				Plane: p, deployer: c.Deployer, builds: c.Builds, git: c.Git, sweeper: m.sweeper, runs: c.Runs, databases: c.Databases,

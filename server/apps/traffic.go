@@ -82,7 +82,8 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 	set := command.SetTraffic{By: s.By(ctx), App: name, Rules: &info.TrafficRules, Expected: &was}
 	if st.Settings().FeatureLevel >= cluster.LevelOrigins {
 		set.Claim = &cluster.TrafficRules{}
-		_ = api.ChangeTraffic{Allow: in.Allow, Deny: in.Deny, SignIn: in.SignIn}.ApplyTo(set.Claim) // in is valid
+		_ = api.ChangeTraffic{Allow: in.Allow, Deny: in.Deny, SignIn: in.SignIn,
+			DenyAgents: in.DenyAgents, DenyPaths: in.DenyPaths}.ApplyTo(set.Claim) // in is valid
 	}
 	if _, err := s.Store.Propose(ctx, set); err != nil {
 		return nil, err
@@ -94,6 +95,9 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 	if in.Cache != nil && *in.Cache && in.CacheAll == nil {
 		info.Notes = append(info.Notes, "routers cache only static sites and immutable assets. "+
 			"To cache more, run with a current CLI: paas traffic set --cache on")
+	}
+	if in.Unblock != nil && was.Equal(info.TrafficRules) {
+		info.Notes = append(info.Notes, "nothing was unblocked, because no rule has exactly that value")
 	}
 	if early {
 		info.Notes = append(info.Notes, releaseplan.CacheTooEarly+"run this command again afterwards")

@@ -135,6 +135,9 @@ func (w *watcher) tell(st *cluster.State, x *cluster.Deployment) error {
 			continue
 		}
 		w.told[a.ID] = news
+		if known && a.Cut != nil && was.Desired != cluster.DesiredStop {
+			w.r.Warn(a.Cut.Describe(a.Instance()))
+		}
 		if known && was.Word() == news.Word() && was.Reason == news.Reason {
 			continue
 		}

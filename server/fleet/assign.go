@@ -167,7 +167,7 @@ func (a *Assigner) buildSet(node cluster.NodeID) (*mesh.AssignmentSet, error) {
 		if err != nil {
 			return nil, err
 		}
-		one.ID, one.Desired, one.Mounts = x.ID, x.Desired, a.mounts(x)
+		one.ID, one.Desired, one.Mounts, one.Hung = x.ID, x.Desired, a.mounts(x), x.ContainerToRestart()
 		if x.Finished() {
 			one.Desired = cluster.DesiredStop // an agent that has lost its records must not run it again
 		}

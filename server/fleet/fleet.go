@@ -30,6 +30,7 @@ func New(p *control.Plane, c Config) *Fleet {
 		canaries: newCanaries(), unplaced: newUnplaced(), oneOffs: &OneOffs{}, volumes: &VolumeReports{},
 		routed:  make(chan struct{}, 1),
 		heard:   make(chan struct{}, 1),
+		hung:    make(chan struct{}, 1),
 		awaited: map[cluster.NodeID]bool{},
 		alive:   map[cluster.NodeID]time.Time{},
 		routers: map[cluster.NodeID]cluster.RouterStatus{},

@@ -35,6 +35,8 @@ type Fleet struct {
 	routed chan struct{}
 	// heard has capacity 1. NodeAlive signals it to wake watchLeases on a heartbeat of a node that is not up.
 	heard chan struct{}
+	// hung has capacity 1. NodeRouter signals it when a status lists a hung replica.
+	hung chan struct{}
 
 	mu      sync.Mutex
 	alive   map[cluster.NodeID]time.Time            // last heartbeat; guarded by mu
@@ -146,6 +148,9 @@ func (f *Fleet) NodeRouter(_ context.Context, status cluster.RouterStatus) error
 	f.routers[status.Node] = status
 	f.mu.Unlock()
 	f.loads.RecordWaiting(status.Node, status.Waiting, time.Now())
+	if len(status.Hung) > 0 {
+		wait.Notify(f.hung)
+	}
 	wait.Notify(f.routed)
 	return nil
 }

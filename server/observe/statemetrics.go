@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"slices"
 	"time"
 
 	"paas/cluster"
@@ -106,6 +107,11 @@ func appSamples(st *cluster.State, app *cluster.App) ([]metric.SampleSet, bool) 
 		r := metric.SampleSet{Labels: []string{"app", string(app.Name), "process", string(a.Type),
 			"instance", a.Instance(), "release", a.Release.String()}}
 		r.Names, r.Values = names, []float64{float64(a.Observed.Restarts), metric.BoolValue(a.Observed.OOM)}
+		if a.Hang != nil {
+			r.Names = slices.Clip(r.Names)
+			r.Add(metric.InstanceHung, metric.BoolValue(a.Hung()))
+			r.Add(metric.InstanceHangRestart, float64(max(0, a.Hang.RestartedAt.Unix())))
+		}
 		all = append(all, r)
 	}
 	for t, p := range release.Processes {

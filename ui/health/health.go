@@ -87,6 +87,9 @@ func Of(a *api.AppInfo) Summary {
 		s.Sentence = humanize.Capital(strings.TrimSuffix(a.WriteError, ".")) + "."
 	case api.AppIsNotResponding:
 		s.Sentence = fmt.Sprintf("None of its %s is healthy.", replicas)
+		if a.Hung > 0 {
+			s.Sentence = "It accepts requests, but does not respond to them."
+		}
 	case api.AppIsFailingRequests:
 		s.Sentence = humanize.Percent(a.ErrorShare) + " of its requests are failing."
 	case api.AppIsInCanary:
@@ -180,6 +183,9 @@ func ReplicaState(a *api.AllocationInfo) string {
 	if a.StateUnknown() {
 		return "unknown"
 	}
+	if a.Hung() {
+		return "not responding"
+	}
 	return api.InstanceNews{State: a.Observed.State, Desired: a.Desired, Completed: a.Completed()}.Word()
 }
 
@@ -190,7 +196,7 @@ func OfReplica(a *api.AllocationInfo) Condition {
 		return Off
 	case a.NodeDown:
 		return Broken
-	case a.Healthy():
+	case a.Healthy() && !a.Hung():
 		return Healthy
 	case a.Observed.State < cluster.AllocationHealthy && a.Observed.ExitCode == 0: // otherwise it exited and is restarting
 		return Changing
