@@ -45,6 +45,7 @@ var goodLines = map[string][]string{
 	"scale": {"web=2", "--detach"}, "autoscale": {}, "autoscale show": {}, "autoscale set": {"web", "--cpu=70"},
 	"autoscale explain": {"web"}, "autoscale history": {}, "autoscale off": {"web"}, "traffic": {},
 	"traffic show": {}, "traffic set": {"--rate=20/s"}, "traffic unset": {"rate"},
+	"traffic clients": {}, "traffic block": {"192.0.2.66"}, "traffic unblock": {"192.0.2.66"},
 	"restart": {"web", "--detach"}, "rollback": {"v1", "--yes"}, "rebuild": {"--detach"},
 	"domains": {}, "domains list": {}, "domains add": {"other.example.com"}, "domains remove": {"shop.example.com"},
 	"ports": {}, "ports list": {}, "ports open": {"2222:22", "--allow=192.0.2.0/24"}, "ports close": {"2222"},
@@ -199,6 +200,12 @@ func tamed(l *badLine) string {
 		return unless(v != "1.5", "it is a number of CPUs")
 	case key == "ps check --path":
 		return unless(v != "/etc/passwd/x", "it is the path of a URL")
+	case slices.Contains([]string{"traffic set --deny-agent", "traffic block --agent", "traffic unblock --agent"}, key):
+		_, err := cluster.ParseDeniedAgents([]string{v})
+		return unless(err != nil, "user agents are free text")
+	case slices.Contains([]string{"traffic set --deny-path", "traffic block argument 0", "traffic unblock argument 0"}, key):
+		_, err := cluster.ParseDeniedPaths([]string{v})
+		return unless(err != nil, "it is the path of a URL")
 	case key == "traffic set --header":
 		return unless(v != "ext::sh -c id", "it is the header ext with a value")
 	case key == "cluster what-if --add" && v == " ":

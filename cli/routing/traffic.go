@@ -30,6 +30,9 @@ func TrafficVerb() *command.Verb {
 					&cli.StringSliceFlag{Name: "allow",
 						Usage: "`ADDRESSES`: IP allowlist, such as 192.0.2.7, 192.0.2.0/24 or 2001:db8::/32"},
 					&cli.StringSliceFlag{Name: "deny", Usage: "`ADDRESSES`: IP denylist; overrides --allow"},
+					&cli.StringSliceFlag{Name: "deny-agent", Usage: "`TEXT`: deny user agents that contain it, such as ExampleBot; repeatable"},
+					&cli.StringSliceFlag{Name: "deny-path", Usage: "`PATHS`: all denied path prefixes, such as /wp-admin"},
+					&cli.StringFlag{Name: "log-address", Usage: "`full|short|none`: how much of a client's address is logged (default full)"},
 					&cli.StringFlag{Name: "rate", Usage: "`RATE`: rate limit per client IP, such as 20/s, 100/m or 1000/h"},
 					&cli.BoolFlag{Name: "sticky", Usage: "enable sticky sessions"},
 					&cli.StringFlag{Name: "cache",
@@ -46,12 +49,13 @@ func TrafficVerb() *command.Verb {
 				Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true, Run: unsetTraffic,
 				About:    "RULE is one of: " + strings.Join(trafficRules, ", ") + ".",
 				Examples: []string{"paas traffic unset basic-auth", "paas traffic unset allow deny"}},
+			clientsVerb(), blockVerb(), unblockVerb(),
 		}}
 }
 
 // trafficRules names the rules as their flags do.
 var trafficRules = []string{"basic-auth", "allow", "deny", "rate", "sticky", "cache",
-	"timeout", "idle-timeout", "max-body", "max-connections", "header", "sign-in", "except"}
+	"timeout", "idle-timeout", "max-body", "max-connections", "header", "sign-in", "except", "deny-agent", "deny-path", "log-address"}
 
 func showTraffic(ctx context.Context, in *command.Invocation) error {
 	info, err := in.Client.Traffic(ctx, in.App)
@@ -79,7 +83,8 @@ func trafficFields(t *cluster.TrafficRules) (fields [][2]string) {
 		kept = "on"
 	}
 	for _, f := range [][2]string{{"basic-auth", t.User}, {"allow", strings.Join(t.Allow, ", ")},
-		{"deny", strings.Join(t.Deny, ", ")}, {"rate", t.Rate.String()}, {"sticky", sticky}, {"cache", kept}} {
+		{"deny", strings.Join(t.Deny, ", ")}, {"rate", t.Rate.String()}, {"sticky", sticky}, {"cache", kept},
+		{"deny-agent", strings.Join(t.DenyAgents, ", ")}, {"deny-path", strings.Join(t.DenyPaths, ", ")}} {
 		if f[1] != "" {
 			fields = append(fields, f)
 		}
@@ -107,7 +112,7 @@ func setTraffic(ctx context.Context, in *command.Invocation) error {
 		if in.IsSet(name) {
 			list, err := cluster.ParsePrefixes(name, in.StringSlice(name))
 			if err != nil {
-				return err
+				return withAgentFix(err, "paas traffic set --deny-agent ExampleBot")
 			}
 			*to = &list
 		}
@@ -132,7 +137,7 @@ func setTraffic(ctx context.Context, in *command.Invocation) error {
 		on := word == "on"
 		change.Cache, change.CacheAll = &on, &on
 	}
-	if err := cmp.Or(readHTTPFlags(in, &change), readSignInFlags(in, &change)); err != nil {
+	if err := cmp.Or(readDenyFlags(in, &change), readHTTPFlags(in, &change), readSignInFlags(in, &change)); err != nil {
 		return err
 	}
 	if change == (api.ChangeTraffic{}) {
@@ -192,13 +197,17 @@ func unsetTraffic(ctx context.Context, in *command.Invocation) error {
 			change.Allow = &[]string{}
 		case "deny":
 			change.Deny = &[]string{}
+		case "deny-agent":
+			change.DenyAgents = &[]string{}
+		case "deny-path":
+			change.DenyPaths = &[]string{}
 		case "rate":
 			change.Rate = new(string)
 		case "sticky":
 			change.Sticky = new(bool)
 		case "cache":
 			change.Cache, change.CacheAll = new(true), new(false)
-		case "timeout", "idle-timeout", "max-body", "max-connections":
+		case "timeout", "idle-timeout", "max-body", "max-connections", "log-address":
 			*change.Limits()[word] = new(string)
 		case "sign-in":
 			change.SignIn = new(false)

@@ -72,6 +72,7 @@ func appOperations() map[string]modelOperation {
 		"set an update policy":        {1, (*model).setUpdatePolicy, 0},
 		"check the image":             {1, (*model).checkImage, 0},
 		"set an allowlist":            {2, (*model).setAllowlist, 0},
+		"block a bot":                 {1, (*model).blockBot, 0},
 		"set a password":              {1, (*model).setPassword, 0},
 		"set sign-in":                 {1, (*model).setSignIn, 0},
 		"set a limit":                 {2, (*model).setLimit, 0},

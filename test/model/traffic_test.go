@@ -45,6 +45,16 @@ func (m *model) setAllowlist(app cluster.AppName, n int) error {
 	return m.setRule(app, "allowlist", value, api.ChangeTraffic{Allow: new(strings.Fields(value))})
 }
 
+// blockBot sets or removes all rules about clients at once. No file of the model states them.
+func (m *model) blockBot(app cluster.AppName, n int) error {
+	m.ask(app, toOpen)
+	bot := &api.Denied{Agents: []string{"ExampleBot"}, Paths: []string{"/wp-admin"}}
+	if n%4 == 0 {
+		return m.setRule(app, "bot", "", api.ChangeTraffic{Unblock: bot, LogAddress: new("full")})
+	}
+	return m.setRule(app, "bot", "blocked", api.ChangeTraffic{Block: bot, LogAddress: new("short")})
+}
+
 func (m *model) setPassword(app cluster.AppName, n int) error {
 	m.ask(app, toOpen)
 	user := servertest.Pick([]string{"", "guest"}, n)
@@ -83,6 +93,10 @@ func (m *model) checkRules(routes []cluster.Route) error {
 		shown := m.views[label].traffic
 		if routed := cmp.Or(rt.Traffic, &cluster.TrafficRules{}).HTTPSettings(); !slices.Equal(routed, shown.HTTPSettings()) {
 			return fmt.Errorf("the route of %s%s has %v, but %s shows %v", rt.Host, rt.Path, routed, root.Name, shown.HTTPSettings())
+		}
+		if t := rt.Traffic; m.ownRules[label]["bot"].value != "" &&
+			(t == nil || !t.DeniesAgents("ExampleBot") || !t.DeniesPaths("/wp-admin") || t.LogAddress != cluster.LogShortAddress) {
+			return fmt.Errorf("the route of %s%s has lost its rules about clients: %v", rt.Host, rt.Path, t)
 		}
 		file := cmp.Or(r.Processes[cluster.ProcessWeb].Traffic, &cluster.TrafficRules{})
 		for _, name := range modelRules() {

@@ -39,6 +39,8 @@ func Register(s *web.Site) {
 	s.FormPage("/apps/{app}/traffic", changeTraffic)
 	s.FormPage("/apps/{app}/traffic/sign-in", changeSignIn)
 	s.FormPage("/apps/{app}/traffic/limits", changeLimits)
+	s.Page("/apps/{app}/traffic/block", web.Needs("change-traffic", askBlock))
+	s.FormPage("/apps/{app}/traffic/block", block)
 	s.FormPage("/apps/{app}/traffic/password", makePassword)
 	s.Action("/apps/{app}/traffic/open", endPassword)
 	s.Page("/apps/{app}/destroy", web.Needs("destroy-app", askDestroyApp))

@@ -20,6 +20,14 @@ func changeTraffic(ctx context.Context, v *web.Visit) (*web.View, error) {
 	}
 	rate, sticky := strings.TrimSpace(v.Request.PostFormValue("rate")), v.Request.PostFormValue("sticky") != ""
 	change := api.ChangeTraffic{Allow: words("allow"), Deny: words("deny"), Rate: &rate, Sticky: &sticky}
+	if v.Request.PostForm.Has("deny-agent") { // a page that was loaded before an upgrade lacks these fields
+		change.DenyPaths, change.DenyAgents = words("deny-path"), &[]string{}
+		for line := range strings.Lines(v.Request.PostFormValue("deny-agent")) {
+			if line = strings.TrimSpace(line); line != "" {
+				*change.DenyAgents = append(*change.DenyAgents, line)
+			}
+		}
+	}
 	return saveTraffic(ctx, v, change, "Access rules saved")
 }
 

@@ -34,6 +34,7 @@ type requestsPage struct {
 	Newest   bool
 	Groups   []requestGroup
 	Requests []request
+	Clients  [2]clientTable
 	// Missing is set if the cluster stores no logs.
 	Missing bool
 }
@@ -91,6 +92,7 @@ func showRequests(ctx context.Context, v *web.Visit) (*web.View, error) {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return v.API.SearchOutput(ctx, groups, p.addGroup) })
 	g.Go(func() error { return v.API.SearchOutput(ctx, single, p.addRequest) })
+	g.Go(func() error { return p.findClients(ctx, v, groups) })
 	if err := g.Wait(); cluster.KindOf(err) == cluster.KindUnavailable || web.IsNotFound(err) {
 		p.Missing = true
 	} else if err != nil {
