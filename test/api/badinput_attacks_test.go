@@ -335,6 +335,10 @@ func tamed(a *attack) string {
 	case a.name == "change-traffic" && strings.Contains(key, "headers[") && isText && servertest.ErrorOf(cluster.ParseHeaders([]string{text})) == nil,
 		a.name == "change-traffic" && (text == "" || a.value == `json ""` || a.value == "json []" || a.value == "json true"):
 		return "documented as the way to take a rule away, or valid"
+	case a.name == "change-traffic" && strings.Contains(key, "agents[") && isText && servertest.ErrorOf(cluster.ParseDeniedAgents([]string{text})) == nil,
+		a.name == "change-traffic" && strings.Contains(key, "paths[") && text == "/etc/passwd",
+		a.name == "change-traffic" && strings.HasSuffix(key, "block") && a.value == "json {}":
+		return "it is a valid change of a denylist"
 	case key == "change-traffic body.except[0]" && text == "/etc/passwd":
 		return "it is a valid URL path"
 	case key == "change-traffic body.user" && cluster.UserName(text).Validate() == nil, key == "change-traffic body.password" && isText && len(text) >= 8 && len(text) <= 200 && utf8.ValidString(text):

@@ -140,7 +140,7 @@ func (m *fakeCluster) requests(q logline.Search, send func(mesh.LogLine) error) 
 		ms := fmt.Sprint(4800 >> (2 * i))
 		l := mesh.LogLine{At: m.now.Add(-time.Duration(i+1) * time.Minute), App: q.Apps[0], Instance: "web.1",
 			Fields: map[string]string{"method": "GET", "path": path, "status": []string{"502", "200"}[min(i, 1)], "ms": ms, "p95": ms,
-				"slowest": ms, "requests": fmt.Sprint(12 << (3 * i))}}
+				"slowest": ms, "requests": fmt.Sprint(12 << (3 * i)), "client": fmt.Sprint("192.0.2.", i+1), "agent": "ExampleBot/1.0"}}
 		if err := send(l); err != nil {
 			return err
 		}
