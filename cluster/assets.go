@@ -15,7 +15,7 @@ func ValidateAssets(dir string) error {
 		slices.Contains(strings.Split(dir, "/"), "..")) {
 		return Invalid("assets", "assets %s is not valid", Quote(dir)).
 			Because(`it must be a directory of the image that has only assets, such as "public/assets", or %q`, NoAssets).
-			WithFix("see the examples", "paas help old assets")
+			WithFix("see the examples", "paas help deploying")
 	}
 	return nil
 }

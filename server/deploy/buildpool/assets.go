@@ -27,7 +27,7 @@ func (p *Pool) keepAssets(ctx context.Context, job Job, result *builder.Result) 
 		}
 		kept, err := p.config.Images.KeepAssets(ctx, *image, previous, dir)
 		if err != nil {
-			req.Warn(fmt.Sprintf("the assets of %s were not kept: %s; see: paas help old assets", current.Version, control.ErrorLine(err)))
+			req.Warn(fmt.Sprintf("the assets of %s were not kept: %s; see: paas help deploying", current.Version, control.ErrorLine(err)))
 			return
 		}
 		if kept.Omitted > 0 {
