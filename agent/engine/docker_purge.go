@@ -44,7 +44,7 @@ func Purge(ctx context.Context, id cluster.ClusterID) error {
 	}
 	removeForwardPasses(ctx, id)
 	return errors.Join(removeAll(ctx, d, all), d.offers.UnpinAll(),
-		d.removeKeeper(ctx, id), d.RemoveProbe(ctx), d.removeNetwork(ctx), removeFirewall(id))
+		d.removeKeeper(ctx, id), d.RemoveProbe(ctx), d.removeNetwork(ctx), releaseForwarding(id), removeFirewall(id))
 }
 
 // maxParallelRemovals limits concurrent container removals. Sequential removal takes minutes on a host with many apps.

@@ -89,8 +89,6 @@ func (f *Firewall) Run(ctx context.Context) error {
 	var g errgroup.Group
 	if f.engine != nil {
 		g.Go(func() error { f.follow(ctx); return nil })
-	}
-	if f.engine != nil && f.engine.wall == f {
 		g.Go(func() error { f.keepIPv6(ctx); return nil })
 	}
 	g.Go(func() error { return f.keep(ctx) })
@@ -152,11 +150,7 @@ func (f *Firewall) apply() (changed bool, err error) {
 		}
 	}
 	for _, w := range want {
-		chain := c.AddChain(w.in(table))
-		mark := w.mark()
-		for _, r := range w.rules {
-			c.AddRule(&nftables.Rule{Table: table, Chain: chain, Exprs: r, UserData: mark})
-		}
+		w.add(c, table)
 	}
 	if err := c.Flush(); err != nil {
 		return false, fmt.Errorf("write netfilter table %s: %w", table.Name, err)
@@ -236,12 +230,23 @@ func (w firewallChain) in(table *nftables.Table) *nftables.Chain {
 		Priority: nftables.ChainPriorityRef(firewallPriority), Policy: &policy}
 }
 
+func (w firewallChain) add(c *nftables.Conn, table *nftables.Table) {
+	chain, mark := c.AddChain(w.in(table)), w.mark()
+	for _, r := range w.rules {
+		c.AddRule(&nftables.Rule{Table: table, Chain: chain, Exprs: r, UserData: mark})
+	}
+}
+
 // mark identifies the rules, so that a table of another version is seen as such.
 func (w firewallChain) mark() []byte {
 	h := sha256.New()
 	for _, r := range w.rules {
 		for _, e := range r {
-			_, _ = fmt.Fprintf(h, "%T%+v\n", e, e) // a hash takes everything
+			var value any = e
+			if m, ok := e.(*expr.Match); ok {
+				value = m.Info // as a field, it would be printed as an address
+			}
+			_, _ = fmt.Fprintf(h, "%T%+v\n", e, value) // a hash takes everything
 		}
 	}
 	return h.Sum(nil)

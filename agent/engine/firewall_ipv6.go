@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -41,13 +42,15 @@ func (f *Firewall) EnableIPv6() {
 // keepIPv6 connects the running containers whenever the host gets IPv6, and repairs its settings, until ctx ends.
 func (f *Firewall) keepIPv6(ctx context.Context) {
 	for connected, last := false, ""; ctx.Err() == nil; _ = wait.Sleep(ctx, firewallPoll) {
+		unrepaired := f.repairForwarding() // first, because Docker may hang
 		n, err := f.prepareIPv6(ctx)
 		if n != nil && !connected {
 			if err = f.connectRunning(ctx, n); err == nil {
 				f.log.Info("containers have outbound IPv6")
 			}
 		}
-		if connected = n != nil && err == nil; err == nil {
+		connected = n != nil && err == nil
+		if err = cmp.Or(unrepaired, err); err == nil {
 			last = ""
 		} else if err.Error() != last && ctx.Err() == nil && !errors.Is(err, ErrDown) {
 			last = err.Error()
@@ -56,8 +59,11 @@ func (f *Firewall) keepIPv6(ctx context.Context) {
 	}
 }
 
-// prepareIPv6 sets the host up, the rules first. It returns nil if the host has no IPv6, or after an error.
+// prepareIPv6 sets the host up, the rules first. It returns nil if containers get no IPv6, or after an error.
 func (f *Firewall) prepareIPv6(ctx context.Context) (*ipv6.Network, error) {
+	if f.engine.wall != f {
+		return nil, releaseForwarding(f.cluster)
+	}
 	uplinks := ipv6.Uplinks()
 	if uplinks == nil {
 		return nil, nil
@@ -75,6 +81,9 @@ func (f *Firewall) prepareIPv6(ctx context.Context) (*ipv6.Network, error) {
 	bridge, err := net.InterfaceByName(bridgeName(f.cluster))
 	if err == nil {
 		err = ipv6.PrepareBridge(bridge)
+	}
+	if host := ipv6.HostForwarding(); err == nil {
+		err = host.Locked(func() error { return host.Enable(f.filterForwarding) })
 	}
 	if err != nil {
 		return nil, err
@@ -147,9 +156,6 @@ func (f *Firewall) ipv6Chains() []firewallChain {
 	if uplinks := f.six.uplinks.Load(); uplinks != nil {
 		for _, name := range *uplinks {
 			rules = append(rules, slices.Concat(fromBridge, meta(out, expr.CmpOpEq, interfaceName(name)), pass))
-			if !ipv6.HostIsRouter() { // forwarding must not open the host's other networks to its neighbours
-				rules = append(rules, slices.Concat(meta(in, expr.CmpOpEq, interfaceName(name)), meta(out, expr.CmpOpNeq, interfaceName(name)), drop))
-			}
 		}
 		chains = append(chains, firewallChain{name: masqueradeChain, hook: nftables.ChainHookPostrouting, rules: [][]expr.Any{notIPv6,
 			slices.Concat(fromBridge, []expr.Any{&expr.Masq{}})}})

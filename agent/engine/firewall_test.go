@@ -87,3 +87,9 @@ func meets(t *testing.T, rule []expr.Any, to netip.Addr) bool {
 	}
 	return true
 }
+
+func TestTheForwardingFilterHasOneMark(t *testing.T) {
+	if one, two := forwardingChain(), forwardingChain(); !slices.Equal(one.mark(), two.mark()) {
+		t.Error("the filter would be written again at each poll")
+	}
+}

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"net/netip"
 	"os"
@@ -12,11 +11,7 @@ import (
 	"strings"
 )
 
-const (
-	settings = "/proc/sys/net/ipv6/conf/"
-	// forwardingMark exists if paas has turned forwarding on. Both last until the host reboots.
-	forwardingMark = "/run/paas-ipv6-forwarding"
-)
+const settings = "/proc/sys/net/ipv6/conf/"
 
 // Prefix returns the unique local network (RFC 4193) of a bridge. With such an address, programs still prefer IPv4.
 func Prefix(bridge string) netip.Prefix {
@@ -44,12 +39,6 @@ func uplinks(addresses, routes string) (names []string) {
 	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
-// HostIsRouter reports whether something other than paas has turned on forwarding.
-func HostIsRouter() bool {
-	_, err := os.Stat(forwardingMark)
-	return err != nil && get(settings+"all/forwarding") == "1"
-}
-
 // PrepareBridge makes the host the gateway of a bridge, and has netfilter see the traffic between its containers. It changes
 // only what differs. The firewall's rules must be in place.
 func PrepareBridge(bridge *net.Interface) error {
@@ -60,33 +49,26 @@ func PrepareBridge(bridge *net.Interface) error {
 		set(settings+bridge.Name+"/accept_ra", "0"), set(settings+bridge.Name+"/disable_ipv6", "0")); err != nil {
 		return err
 	}
-	if err := addAddress(bridge.Index, Prefix(bridge.Name).Addr().Next()); err != nil {
-		return err
-	}
-	return enableForwarding(settings, forwardingMark)
+	return addAddress(bridge.Index, Prefix(bridge.Name).Addr().Next())
 }
 
-// enableForwarding first tells the interfaces that accept router advertisements to keep doing so. Otherwise the kernel would
-// delete their default routes.
-func enableForwarding(dir, mark string) error {
-	if get(dir+"all/forwarding") == "1" {
+// ReleaseBridge removes the address that PrepareBridge has added, if any.
+func ReleaseBridge(name string) error {
+	if !slices.Contains(Addressed(), name) {
 		return nil
 	}
-	all, err := os.ReadDir(dir)
-	if err != nil {
-		return err
-	}
-	for _, e := range all {
-		if at := dir + e.Name(); get(at+"/accept_ra") == "1" && get(at+"/forwarding") == "0" {
-			if err := set(at+"/accept_ra", "2"); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return err
-			}
+	return set(settings+name+"/disable_ipv6", "1")
+}
+
+// Addressed returns the interfaces that have an IPv6 address of global scope, which includes private ones.
+func Addressed() (names []string) {
+	const scope, name = 3, 5 // columns
+	for line := range strings.Lines(get("/proc/thread-self/net/if_inet6")) {
+		if f := strings.Fields(line); len(f) > name && f[scope] == "00" {
+			names = append(names, f[name])
 		}
 	}
-	if err := os.WriteFile(mark, nil, 0o600); err != nil {
-		return err
-	}
-	return set(dir+"all/forwarding", "1")
+	return names
 }
 
 // get returns a setting of the kernel, or "" if it has none.

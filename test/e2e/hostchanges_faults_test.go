@@ -26,4 +26,5 @@ func TestFaultHostChanges(t *testing.T) {
 	r.succeeds([]string{"nodes"})
 	asRoot(`paas uninstall --purge --yes && docker volume prune -f && cd "$HOST_DATA/offered" &&
 		grep holiday photos/a && grep first paas-volumes/*/note && ! grep paas-mounts /proc/mounts`)
+	asRoot(`cd /proc/sys/net/ipv6/conf && grep 0 all/forwarding && grep 1 uplink/accept_ra`)
 }

@@ -43,3 +43,55 @@ docker run -d --name private --network host busybox sh -c 'echo private >/index.
 eventually says private outside curl -sm3 --noproxy '*' 'http://[2001:db8:1::2]:9000/'
 fails inside early "$get http://[2001:db8:1::2]:9000/"
 says from-image inside early "$get http://localhost:$port/"
+
+# The host routes nothing else: neither from a private network, nor between two networks on one bridge. It still bridges.
+ip link add lan type bridge
+ip link set lan up
+guest() { n=$1 && shift && nsenter -t "$(docker inspect -f '{{.State.Pid}}' "guest$n")" -n "$@"; }
+for n in 3 4; do
+  docker run -d --name guest$n --network none busybox sh -c 'echo guest >/index.html; exec httpd -f -p 80 -h /'
+  ip link add port$n type veth peer name nic netns "$(docker inspect -f '{{.State.Pid}}' guest$n)"
+  ip link set port$n master lan up
+  ip address add 2001:db8:$n::1/64 dev lan nodad
+  guest $n sysctl -q net.ipv6.conf.nic.accept_dad=0 net.ipv6.conf.nic.disable_ipv6=0 net.ipv6.conf.nic.accept_redirects=0
+  guest $n ip link set nic up
+  guest $n ip address add 2001:db8:$n::2/64 dev nic
+  guest $n ip address add 2001:db8:5::$n/64 dev nic
+  guest $n ip route add default via 2001:db8:$n::1
+done
+ip link set lan type bridge nf_call_ip6tables 1
+outside ip route add 2001:db8:3::/64 via 2001:db8:1::2
+routed() { guest 3 curl -sm2 --noproxy '*' --interface 2001:db8:3::2 "http://[2001:db8:$1]/"; }
+eventually says guest guest 3 curl -sm2 --noproxy '*' 'http://[2001:db8:5::4]/'
+fails routed 2::1
+fails routed 4::2
+
+# The host gets its route back after something has reset accept_ra.
+is() { test "$(sysctl -n "net.ipv6.conf.$1")" = "$2"; }
+ip -6 route del default
+sysctl -q net.ipv6.conf.uplink.accept_ra=1
+systemctl restart paas
+fails routed 1::1
+eventually advertise
+
+# After an opt-out, forwarding stays on and filtered while another cluster uses it. Then the host's settings return.
+ip link add p-another type bridge
+ip address add 2001:db8:6::1/64 dev p-another nodad
+echo PAAS_CONTAINER_IPV6=off >>/etc/paas/server.env
+systemctl restart paas
+fails routed 2::1
+is all.forwarding 1
+ip link del p-another
+eventually is uplink.accept_ra 1
+is all.forwarding 0
+says 'proto ra' ip -6 route show default
+
+# The filter is gone, and it was what stopped these requests.
+sysctl -q net.ipv6.conf.uplink.accept_ra=2 net.ipv6.conf.all.forwarding=1
+eventually says over-six routed 2::1
+eventually says guest routed 4::2
+sysctl -q net.ipv6.conf.all.forwarding=0 net.ipv6.conf.uplink.accept_ra=1
+
+sed -i /PAAS_CONTAINER_IPV6/d /etc/paas/server.env
+systemctl restart paas
+eventually says over-six inside early "$get http://[2001:db8:2::1]/"
