@@ -43,6 +43,10 @@ func (v *Inventory) Refresh() {
 // Run lists the volumes regularly and when asked to, until ctx ends.
 func (v *Inventory) Run(ctx context.Context, volumes engine.Volumes, log *slog.Logger) error {
 	for warned := false; ; {
+		var offers []cluster.OfferStatus
+		if v.Offers != nil { // first, or a disk that returns meanwhile would seem to have lost its volumes
+			offers = v.Offers(ctx)
+		}
 		limited, cancel := context.WithTimeout(ctx, pollInterval)
 		held, err := volumes.ListVolumes(limited)
 		cancel()
@@ -54,11 +58,7 @@ func (v *Inventory) Run(ctx context.Context, volumes engine.Volumes, log *slog.L
 			log.Warn("volume marker not saved; a loss of the volume may go unnoticed", "err", err)
 		}
 		warned = held != nil && err != nil
-		report := &mesh.VolumeReport{Held: held, Unknown: held == nil}
-		if v.Offers != nil {
-			report.Offers = v.Offers(ctx)
-		}
-		v.put(report)
+		v.put(&mesh.VolumeReport{Held: held, Unknown: held == nil, Offers: offers})
 		select {
 		case <-ctx.Done():
 			return nil

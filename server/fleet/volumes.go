@@ -72,8 +72,28 @@ func (vr *VolumeReports) Holdings(st *cluster.State) scheduler.Holdings {
 	all := scheduler.Holdings{}
 	for id, r := range vr.reports {
 		all[id] = r.Held
+		foreign := func(h cluster.HeldVolume) bool {
+			return h.Location.Disk != "" && h.DockerName == "" && !mayClaim(st, id, h)
+		}
+		if slices.ContainsFunc(r.Held, foreign) {
+			all[id] = slices.DeleteFunc(slices.Clone(r.Held), foreign)
+		}
 	}
 	return all
+}
+
+// mayClaim reports whether a volume that a node has merely found on a disk counts as its own. The disk may be a share, on
+// which another node writes to it. So the state must place it there, or its node must be absent after a recovery.
+func mayClaim(st *cluster.State, node cluster.NodeID, h cluster.HeldVolume) bool {
+	for v := range st.Volumes() {
+		if v.ID != h.ID || v.Born() != h.Born || v.Location != h.Location {
+			continue
+		}
+		own, gone := st.Node(v.Node)
+		settings := st.BackupSettings()
+		return v.Node == node || settings != nil && v.CreatedAt.Before(settings.RestoredAt) && (gone != nil || own.State == cluster.NodeDown)
+	}
+	return false
 }
 
 // Offers returns the directories that a node offers, which the caller must not modify, and whether it has reported.

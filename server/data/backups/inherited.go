@@ -108,7 +108,7 @@ func emptyCache(d *cluster.Draft, app cluster.App, v cluster.Volume, now time.Ti
 	d.PutApp(app)
 	d.RemoveVolume(&v)
 	v.ID, v.CreatedAt = command.UnusedVolumeID(d, now), now
-	v.Node, v.Written = "", false
+	v.Node, v.Written, v.Location = "", false, cluster.VolumeLocation{}
 	d.PutVolume(v)
 }
 

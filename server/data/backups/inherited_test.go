@@ -44,3 +44,12 @@ func TestAnInheritedArchiveStaysUntilItsSuccessorIsVerified(t *testing.T) {
 		t.Error("the inherited archive stays after the new one was verified")
 	}
 }
+
+func TestARecoveredCacheNeedsNoOffer(t *testing.T) {
+	d, service := (&cluster.Snapshot{}).State().Draft(1), &cluster.Service{Kind: "valkey", Version: "8", Cache: true}
+	d.PutApp(cluster.App{Name: "cache", Service: service})
+	d.PutVolume(cluster.Volume{ID: "vol-1", App: "cache", Name: service.Volume(), Location: cluster.VolumeLocation{Disk: "/mnt/big"}})
+	if v, err := WithInheritedArchives(d.State(), time.Unix(1e9, 0), 0).Volume("cache", service.Volume()); err != nil || v.Location.Path() != "" {
+		t.Errorf("got %+v, %v", v, err)
+	}
+}

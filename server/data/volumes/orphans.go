@@ -86,6 +86,11 @@ func (s *volumeService) DestroyOrphanedVolume(ctx context.Context, id cluster.Vo
 	if err != nil {
 		return err
 	}
+	if v := o.CopyOf; v != nil && o.Location.Disk != "" {
+		return cluster.Conflict("volume_used", "volume %s was not destroyed", id).
+			Because("its files on %s may be the only ones of volume %s of app %s", o.Location.Describe(), v.Name, v.App).
+			WithDetails("", "paas volumes info %s -a %s", v.Name, v.App)
+	}
 	if confirm != id {
 		return cluster.Invalid("confirm", "volume %s was not destroyed", id).Because("the confirmation does not match its ID").
 			WithFix("repeat the ID", "paas volumes destroy-orphan %s --confirm %s", id, id)

@@ -77,9 +77,10 @@ func (m *Manager) refill(ctx context.Context) error {
 type dataState int
 
 const (
-	dataUnknown dataState = iota // a connected node has not reported yet, or has the volume and is about to get it back
-	dataIntact                   // its node has it, or the standby's node has a copy
-	dataLost                     // no connected node has it
+	dataUnknown     dataState = iota // a connected node has not reported yet, or has the volume and is about to get it back
+	dataIntact                       // its node has it, or the standby's node has a copy
+	dataLost                         // no connected node has it
+	dataUnavailable                  // it may be in a directory that is not offered or not mounted
 )
 
 // dataStateOf judges a volume by the reports of the nodes that are connected.
@@ -122,7 +123,27 @@ func (m *Manager) dataState(app cluster.AppName, name cluster.VolumeName) dataSt
 	if err != nil {
 		return dataUnknown
 	}
-	return dataStateOf(st, v, m.reports.KnownHoldings(st), m.nodes.Connected)
+	holdings := m.reports.KnownHoldings(st)
+	state := dataStateOf(st, v, holdings, m.nodes.Connected)
+	for node, held := range holdings {
+		offers, _ := m.reports.Offers(node)
+		if state == dataLost && m.nodes.Connected(node) && awaitsOffer(st.RefOf(v), held, offers) {
+			return dataUnavailable
+		}
+	}
+	return state
+}
+
+// awaitsOffer reports whether a node that lacks a volume's data may have it once root offers or mounts its directory. Offers
+// are not in backups, so that is the usual state after a recovery.
+func awaitsOffer(ref cluster.VolumeRef, held []cluster.HeldVolume, offers []cluster.OfferStatus) bool {
+	recorded := ref.Location.Path() != "" && ref.Find(held) >= 0
+	for _, o := range offers {
+		if ref.Location.OfferedIn([]string{o.Path}) {
+			return o.Problem != "" || recorded && ref.Location.Directory != "" // that may be a mount of its own
+		}
+	}
+	return recorded
 }
 
 // settle ends the pending phase of a volume, unless it is too early to give its host up. The leader's term began at
@@ -140,6 +161,9 @@ func (m *Manager) settle(ctx context.Context, app cluster.AppName, name cluster.
 	case v.ID != x.Inherited.Volume: // it was refilled already, or a user has replaced it
 	case fate == dataIntact:
 		m.Audit(ctx, "restore.kept", app, name, "volume %s keeps the data that is still on a node", name)
+	case fate == dataUnavailable:
+		return fmt.Errorf("its data may still be in %s; mount that, or create it if the disk is lost, and offer it: paas nodes offer DIR",
+			v.Location.Path())
 	case fate == dataUnknown && time.Since(began) > x.Inherited.Wait+time.Minute:
 		return errors.New("a node has not reported its volumes, or has a copy that is not attached; see: paas nodes, paas volumes orphans")
 	case fate == dataUnknown || time.Since(began) < x.Inherited.Wait:

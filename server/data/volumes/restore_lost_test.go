@@ -86,3 +86,26 @@ func TestAVolumeIsRestoringUntilItIsReplaced(t *testing.T) {
 		t.Errorf("restoring before: %t, during: %t, after: %t", before.Restoring, during.Restoring, after.Restoring)
 	}
 }
+
+func TestARecoveryWaitsForADiskThatItCannotSee(t *testing.T) {
+	disk, directory := cluster.VolumeLocation{Disk: "/mnt/big"}, cluster.VolumeLocation{Directory: "/mnt/big/photos"}
+	record := []cluster.HeldVolume{{ID: "vol-1", Content: cluster.ContentLost}}
+	usable, unmounted := []cluster.OfferStatus{{Path: "/mnt/big"}}, []cluster.OfferStatus{{Path: "/mnt/big", Problem: "not mounted"}}
+	for name, c := range map[string]struct {
+		at     cluster.VolumeLocation
+		held   []cluster.HeldVolume
+		offers []cluster.OfferStatus
+		want   bool
+	}{
+		"not offered again":   {disk, record, nil, true},
+		"not mounted":         {disk, nil, unmounted, true},
+		"a missing directory": {directory, record, usable, true},
+		"a new disk":          {disk, record, usable, false},
+		"a new host":          {disk, nil, nil, false},
+		"the default disk":    {cluster.VolumeLocation{}, record, unmounted, false},
+	} {
+		if got := awaitsOffer(cluster.VolumeRef{Mount: cluster.Mount{Volume: "vol-1", Location: c.at}}, c.held, c.offers); got != c.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
