@@ -80,6 +80,9 @@ func postLogs(ctx context.Context, client *http.Client, server cluster.NodeID, l
 func (a *Agent) newMeter() *metrics.Meter {
 	c := metrics.Config{Assignment: a.reconciler.Assignment, Observed: a.board.Snapshot, Spaces: a.space.last,
 		Called: a.called}
+	if a.docker != nil { // only as metrics: a full offer is no reason to stop builds
+		c.Spaces = func() []cluster.Space { return append(a.docker.OfferedSpaces(), a.space.last()...) }
+	}
 	if a.gateway != nil {
 		c.Sources = append(c.Sources, a.gateway.Samples)
 	}

@@ -7,6 +7,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -29,14 +31,14 @@ const (
 	labelData      = "paas.data" // offers.Volume.Name
 )
 
-// spinUpTime is how long a start waits for a disk.
-const spinUpTime = 30 * time.Second
-
 // UseOffers lets volumes use the offers of the node in dataDir. Call it before any other method.
 func (d *Docker) UseOffers(dataDir string) { d.offers.DataDir = dataDir }
 
 // Offers returns the condition of the node's offers.
 func (d *Docker) Offers(ctx context.Context) []cluster.OfferStatus { return d.offers.Status(ctx) }
+
+// OfferedSpaces returns the usage that the last call of Offers has measured. It never blocks.
+func (d *Docker) OfferedSpaces() []cluster.Space { return d.offers.Spaces() }
 
 // ReservedPaths returns the paths of this host's Docker Engine, which no offer may overlap.
 func ReservedPaths(ctx context.Context) ([]string, error) {
@@ -59,7 +61,7 @@ func offeredData(labels map[string]string) offers.Volume {
 
 // ensureOffered is ensureVolume for a volume in an offer, and returns its pin. record is nil if Docker has none.
 func (d *Docker) ensureOffered(ctx context.Context, s Spec, m cluster.Mount, record *storedVolume) (pin string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, spinUpTime)
+	ctx, cancel := context.WithTimeout(ctx, offers.SpinUpTime)
 	defer cancel()
 	if record == nil {
 		if record, err = d.createRecord(ctx, s, m); err != nil {
@@ -74,6 +76,8 @@ func (d *Docker) ensureOffered(ctx context.Context, s Spec, m cluster.Mount, rec
 	switch content, _ := d.offeredContent(ctx, record); { // ListVolumes reports a mark that cannot be saved
 	case ctx.Err() != nil:
 		return "", unavailable(m, fmt.Errorf("%s %w", data.Path(), offers.ErrHung))
+	case content.Lacks(m) && data.Directory != "":
+		return "", unavailable(m, fmt.Errorf("%s was replaced by an empty directory (mount its disk, or put a file in it)", data.Directory))
 	case content.Lacks(m):
 		return "", lostVolume(s.Assignment.App, m)
 	}
@@ -84,11 +88,45 @@ func unavailable(m cluster.Mount, reason error) error {
 	return fmt.Errorf("volume %s: %v, so %w", m.Name, reason, ErrNoVolume)
 }
 
+// dataName returns the offers.Volume.Name of a new record. It has no name of an app or a volume, because those can change.
+func (d *Docker) dataName(m cluster.Mount) string {
+	return fmt.Sprintf("%s-%s-%x", short(d.cluster), m.Volume, m.Born)
+}
+
+// parseDataName reverses dataName.
+func (d *Docker) parseDataName(name string) (m cluster.Mount, ok bool) {
+	rest := strings.TrimPrefix(name, short(d.cluster)+"-")
+	if i := strings.LastIndex(rest, "-"); i >= 0 {
+		m.Volume = cluster.VolumeID(rest[:i])
+		m.Born, _ = strconv.ParseInt(rest[i+1:], 16, 64) // the comparison below fails
+	}
+	return m, m.Volume.Validate() == nil && d.dataName(m) == name
+}
+
+// hasRecord reports whether data belongs to one of records. Pass those of all clusters, because it may have been adopted.
+func hasRecord(records []*storedVolume, dataName string) bool {
+	return slices.ContainsFunc(records, func(v *storedVolume) bool { return v.offered.Name == dataName })
+}
+
+// unrecordedVolumes returns the cluster's volumes that are on a disk but not in records, as after the disk has moved to a new
+// host. They have no DockerName. The first start makes their records.
+func (d *Docker) unrecordedVolumes(ctx context.Context, records []*storedVolume) (out []cluster.HeldVolume) {
+	wanted := func(name string) bool {
+		_, own := d.parseDataName(name)
+		return own && !hasRecord(records, name)
+	}
+	for _, v := range d.offers.Discover(ctx, wanted) {
+		m, _ := d.parseDataName(v.Name)
+		out = append(out, cluster.HeldVolume{ID: m.Volume, Born: m.Born, Content: cluster.ContentData, Location: v.VolumeLocation})
+	}
+	return out
+}
+
 // createRecord records a fresh volume, or one whose data has outlived Docker's own disk.
 func (d *Docker) createRecord(ctx context.Context, s Spec, m cluster.Mount) (*storedVolume, error) {
 	labels := s.volumeLabels(m)
 	labels[labelDisk], labels[labelDirectory] = m.Location.Disk, m.Location.Directory
-	labels[labelData] = fmt.Sprintf("%s-%s-%x", short(d.cluster), m.Volume, m.Born) // names can change
+	labels[labelData] = d.dataName(m)
 	data := offeredData(labels)
 	if m.Fresh {
 		if err := d.offers.Create(ctx, data); err != nil {
@@ -97,7 +135,7 @@ func (d *Docker) createRecord(ctx context.Context, s Spec, m cluster.Mount) (*st
 	}
 	if empty, err := offers.With(ctx, &d.offers, data, isEmpty); err != nil {
 		return nil, unavailable(m, err)
-	} else if empty && !m.Fresh {
+	} else if empty && !m.Fresh && data.Directory == "" {
 		return nil, lostVolume(s.Assignment.App, m)
 	}
 	made, err := d.client().VolumeCreate(ctx, volume.CreateOptions{Name: s.volumeName(m), Driver: "local", Labels: labels})
@@ -126,8 +164,12 @@ func isEmpty(dir string) (bool, error) {
 
 // offeredContent is content for a volume in an offer. Data that cannot be reached counts as lost, unless its disk hangs.
 func (d *Docker) offeredContent(ctx context.Context, v *storedVolume) (cluster.VolumeContent, error) {
+	usedUntil := func() time.Time { return d.usedUntil(ctx, heldVolume(v).ID) }
+	if v.offered.Directory != "" { // other programs may empty it at any time, by a share's own clock
+		usedUntil = func() time.Time { return time.Now().AddDate(1, 0, 0) }
+	}
 	content, err := offers.With(ctx, &d.offers, v.offered, func(dir string) (cluster.VolumeContent, error) {
-		return volumemark.InspectElsewhere(v.Mountpoint, dir, func() time.Time { return d.usedUntil(ctx, heldVolume(v).ID) })
+		return volumemark.InspectElsewhere(v.Mountpoint, dir, usedUntil)
 	})
 	switch {
 	case errors.Is(err, offers.ErrHung):
@@ -170,6 +212,13 @@ func (s Spec) dockerMount(m cluster.Mount, target string, options *mount.VolumeO
 // destroyOffered deletes the data of a volume on a disk. That may take long, so it does not hold the keeper's lock.
 func (d *Docker) destroyOffered(ctx context.Context, ref cluster.VolumeRef) error {
 	found, err := d.findVolume(ctx, ref)
+	if found == nil && err == nil && ref.Location.Disk != "" {
+		data := offers.Volume{Name: d.dataName(ref.Mount), VolumeLocation: ref.Location}
+		if records, err := d.storedVolumes(ctx); err != nil || hasRecord(records, data.Name) {
+			return err
+		}
+		found = &storedVolume{Volume: volume.Volume{Name: data.Name}, offered: data}
+	}
 	if found == nil || found.offered.Path() == "" {
 		return err
 	}

@@ -109,9 +109,9 @@ func heldVolume(v *storedVolume) cluster.HeldVolume {
 		Name: cluster.VolumeName(v.Labels[labelName]), Born: born, DockerName: v.Name, Location: v.offered.VolumeLocation}
 }
 
-// ListVolumes returns the cluster's volumes on this engine, ordered by their Docker names.
+// ListVolumes returns the cluster's volumes on this engine, ordered by their Docker names, and then its unrecordedVolumes.
 func (d *Docker) ListVolumes(ctx context.Context) ([]cluster.HeldVolume, error) {
-	all, err := d.ownVolumes(ctx, "")
+	all, err := d.storedVolumes(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +119,11 @@ func (d *Docker) ListVolumes(ctx context.Context) ([]cluster.HeldVolume, error) 
 	if last := d.listed.Swap(&now); last != nil {
 		clockStep = now.Round(0).Sub(*last) - now.Sub(*last)
 	}
+	unrecorded := d.unrecordedVolumes(ctx, all) // before hung volumes use up the time
 	for _, v := range all {
+		if v.cluster() != d.cluster {
+			continue
+		}
 		held := heldVolume(v)
 		content, unsaved := d.content(ctx, v)
 		held.Content, err = content, errors.Join(err, unsaved)
@@ -129,7 +133,7 @@ func (d *Docker) ListVolumes(ctx context.Context) ([]cluster.HeldVolume, error) 
 		}
 		out = append(out, held)
 	}
-	return out, err
+	return append(out, unrecorded...), err
 }
 
 func (d *Docker) content(ctx context.Context, v *storedVolume) (cluster.VolumeContent, error) {

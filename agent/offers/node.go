@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -19,6 +20,9 @@ import (
 
 // ProbeTime is how long a regular check may wait for a disk, so that a hung share does not stop the node's reports.
 const ProbeTime = time.Second
+
+// SpinUpTime is how long a disk may take to respond. After that, further calls fail at once until it does.
+const SpinUpTime = 30 * time.Second
 
 var (
 	// ErrHung means that a disk has not responded before the context ended. The work may still finish.
@@ -32,8 +36,15 @@ type Node struct {
 	// DataDir has the list; "" means that nothing is offered. PinDir gets the pins.
 	DataDir, PinDir string
 
-	turns   sync.Map // by path; a channel of capacity 1
+	turns   sync.Map // by path; a *turn
 	pinning sync.Mutex
+	spaces  atomic.Pointer[[]cluster.Space]
+}
+
+// turn serializes the calls for a path.
+type turn struct {
+	taken chan struct{}             // capacity 1
+	since atomic.Pointer[time.Time] // nil while no call runs
 }
 
 // Volume is a volume in an offer.
@@ -54,15 +65,24 @@ func (v Volume) dir() string {
 
 // inTurn runs work, but waits only until ctx ends. At most one call for a path is blocked in the kernel.
 func inTurn[T any](ctx context.Context, n *Node, path string, work func() (T, error)) (none T, _ error) {
-	stored, _ := n.turns.LoadOrStore(path, make(chan struct{}, 1))
-	turn, done := stored.(chan struct{}), make(chan error, 1)
+	stored, _ := n.turns.LoadOrStore(path, &turn{taken: make(chan struct{}, 1)})
+	t, done, now := stored.(*turn), make(chan error, 1), time.Now()
+	var overdue <-chan time.Time
+	if since := t.since.Load(); since != nil {
+		overdue = time.After(SpinUpTime - now.Sub(*since))
+	}
 	var result T
 	select {
-	case turn <- struct{}{}:
+	case <-overdue:
+		return none, fmt.Errorf("%s %w", path, ErrHung)
+	case t.taken <- struct{}{}:
+		now = time.Now()
+		t.since.Store(&now)
 		go func() {
-			defer func() { <-turn }()
+			defer func() { <-t.taken }()
 			var err error
 			result, err = work()
+			t.since.Store(nil)
 			done <- err
 		}()
 	case <-ctx.Done():
@@ -213,38 +233,4 @@ func (n *Node) Remove(ctx context.Context, v Volume) error {
 		return nil, os.RemoveAll(filepath.Join(pathOf(parent), v.Name))
 	})
 	return err
-}
-
-// Status returns the condition of all offers, within ProbeTime.
-func (n *Node) Status(ctx context.Context) []cluster.OfferStatus {
-	ctx, cancel := context.WithTimeout(ctx, ProbeTime)
-	defer cancel()
-	all, _ := Read(n.DataDir) // a damaged list offers nothing, and its volumes report why
-	out := make([]cluster.OfferStatus, len(all))
-	var probes sync.WaitGroup
-	for i, o := range all {
-		probes.Go(func() {
-			s, err := inTurn(ctx, n, o.Path, func() (cluster.OfferStatus, error) { return n.measure(o.Path) })
-			if s.Path = o.Path; err != nil {
-				s.Problem = err.Error()
-			}
-			out[i] = s
-		})
-	}
-	probes.Wait()
-	return out
-}
-
-func (n *Node) measure(dir string) (s cluster.OfferStatus, err error) {
-	f, err := n.open(dir)
-	if err != nil {
-		return s, err
-	}
-	defer f.Close()
-	var stat unix.Statfs_t
-	err = unix.Fstatfs(int(f.Fd()), &stat)
-	s.TotalBytes = int64(stat.Blocks) * stat.Bsize
-	step := max(1, s.TotalBytes/1000)
-	s.FreeBytes = min(s.TotalBytes, (int64(stat.Bavail)*stat.Bsize+step-1)/step*step)
-	return s, err
 }

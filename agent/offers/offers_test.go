@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"paas/cluster"
 )
@@ -111,6 +112,39 @@ func TestAHungDiskBlocksOneCallAndNoCaller(t *testing.T) {
 			if cancel(); !errors.Is(err, ErrHung) || len(calls) != 1 {
 				t.Errorf("%d calls: %v", len(calls), err)
 			}
+		}
+	})
+}
+
+func TestCallsFailAtOnceWhileADiskStaysHung(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, disk, began := &Node{}, make(chan bool), time.Now()
+		call := func() error {
+			ctx, cancel := context.WithTimeout(t.Context(), SpinUpTime)
+			defer cancel()
+			_, err := inTurn(ctx, n, "/mnt/nas", func() (bool, error) { return <-disk, nil })
+			return err
+		}
+		for range 3 {
+			if err := call(); !errors.Is(err, ErrHung) || time.Since(began) != SpinUpTime {
+				t.Errorf("after %s: %v", time.Since(began), err)
+			}
+		}
+		close(disk)
+		synctest.Wait()
+		must(t, call())
+	})
+}
+
+func TestAHungOfferDoesNotHideTheSpaceOfOthers(t *testing.T) {
+	n, dir := withOffer(t)
+	share, err := Add(n.DataDir, t.TempDir())
+	must(t, err)
+	synctest.Test(t, func(t *testing.T) {
+		n.turns.Store(share.Path, &turn{}) // it never becomes free
+		n.Status(t.Context())
+		if got := n.Spaces(); len(got) != 1 || got[0].Path != dir || got[0].TotalBytes == 0 {
+			t.Errorf("got %+v", got)
 		}
 	})
 }

@@ -77,3 +77,6 @@ says 'another volume' paas volumes create theirs --directory "$big/music" -a blo
 paas projects clone media staging --yes
 inside media-staging-web 'test ! -e /music/a && test ! -e /photos/a'
 ln -s "$big" "$HOST_DATA/offered"
+
+# The alert disk-full reads this metric.
+eventually says "$big" paas metrics paas_node_filesystem_free_bytes
