@@ -22,7 +22,7 @@ func (p *pass) locationOf(s *service, m mount) (none cluster.VolumeLocation) {
 	switch copied := s.Original != nil || p.st.Temporary(app); {
 	case at.Directory == "" && copied: // the clone has chosen the nodes for its data
 		return none
-	case at.Directory != "" && (copied || project.Parent != "" && p.st.OverlappingVolume(app, "", at) != nil):
+	case at.Directory != "" && (copied || project.Parent != ""):
 		p.note(s, "volumes", "", "this environment gets its own volume %s in place of the node's %s", m.Volume, at.Describe())
 		return none
 	}
@@ -46,6 +46,9 @@ func (p *pass) nodeForLocation(s *service, at cluster.VolumeLocation) cluster.No
 func (p *pass) checkLocation(s *service, v *cluster.Volume, at cluster.VolumeLocation) error {
 	switch {
 	case at.Path() == "" || at == v.Location:
+	case at.Directory != "" && v.Location.Directory == "": // a move or a recovery has copied the files
+		p.note(s, "volumes", "to use the directory, declare a new volume with driver_opts",
+			"volume %s stays on %s, in place of the node's %s", v.Name, v.Location.Describe(), at.Describe())
 	case at.Directory != "":
 		return cluster.Conflict("volume_location", "volume %s cannot become %s", v.Name, at.Describe()).
 			Because("it exists, and uses %s", v.Location.Describe()).

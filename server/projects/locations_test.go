@@ -30,6 +30,7 @@ func TestOnlyTheOriginalProjectMountsItsDirectories(t *testing.T) {
 		h.WantPlan(strings.Replace(fileWithLocations, "big/music", "big/songs", 1), "cannot become directory /mnt/big/songs")
 		h.CloneProject(api.CloneProject{From: "shop", Environment: "staging", CopyData: true})
 		h.Apply("name: shop-staging" + fileWithLocations)
+		h.Apply("name: shop-staging" + strings.Replace(fileWithLocations, `"music:`, `"/mnt/big/new:/new", "music:`, 1))
 		for v := range h.Server.Store.State().Volumes() {
 			if (v.Location.Path() != "") != (v.App == "shop-web") {
 				t.Errorf("volume %s of %s uses %s", v.Name, v.App, v.Location.Describe())

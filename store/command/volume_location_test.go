@@ -60,3 +60,17 @@ func TestAnExistingDirectoryIsNotReplaced(t *testing.T) {
 		r.refuse(BeginCopy{By: by(8), App: "blog", Name: "old", Node: nodeB, Copy: c}, cluster.KindConflict, "volume_location")
 	}
 }
+
+func TestReviewAppsAndRehearsalsGetNoExistingDirectory(t *testing.T) {
+	for _, child := range []cluster.Child{{Parent: "shop", Review: "1"}, {Parent: "shop", Rehearsal: &cluster.RehearsalRun{}}} {
+		r := withOffers(t)
+		r.must(CreateApp{By: by(8), Name: "shop"})
+		d, app := r.state.Draft(r.state.Index()), *r.state.LookupApp("blog")
+		app.Child = &child
+		d.PutApp(app)
+		r.state = d.State()
+		r.refuse(CreateVolume{By: by(9), App: "blog", Name: "music", Location: cluster.VolumeLocation{Directory: "/mnt/big/music"}},
+			cluster.KindConflict, "volume_location")
+		r.refuse(AttachVolume{By: by(9), App: "blog", Name: "photos", Process: "web", Path: "/photos"}, cluster.KindConflict, "volume_location")
+	}
+}

@@ -156,6 +156,10 @@ func (s *Manager) beginUpgrade(
 	defer care.upgrading.Unlock()
 	plan := planOf(s.Store.State(), old)
 	wish.Plan, wish.Connections, wish.CPUMilli = plan.Name, plan.Connections, plan.CPUMilli
+	if v, err := s.Store.State().Volume(old, app.Service.Volume()); err == nil && v.Location.Disk != "" {
+		r.Warn(fmt.Sprintf("%s is on %s, but %s is created on the default disk, which needs room for all data; "+
+			"to move it after the upgrade: paas volumes move VOLUME --disk DIR -a %[3]s", old, v.Location.Describe(), next))
+	}
 	if _, err := s.create(ctx, r, wish, app, nil); err != nil {
 		return "", err
 	}

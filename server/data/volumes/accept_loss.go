@@ -39,6 +39,9 @@ func (s *volumeService) AcceptVolumeLoss(
 	case !info.Missing && !info.NodeGone:
 		return nil, refused.Because("no node reports that its data is missing").
 			WithDetails("", "paas volumes info %s -a %s", v.Name, app)
+	case v.Location.Directory != "" && !info.NodeGone:
+		return nil, refused.Because("it is the existing %s, which paas never replaces", v.Location.Describe()).
+			WithFix("mount it or create it with a file, or stop using it", "paas volumes detach %s -a %s", v.Name, app)
 	}
 	return s.change(ctx, app, v.Name, command.AcceptVolumeLoss{By: s.By(ctx), App: app, ID: v.ID,
 		Archive: cluster.ArchiveID(identity.NewID())})
