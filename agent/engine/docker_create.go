@@ -166,13 +166,13 @@ func hostConfig(s Spec, g gifts) *dockercontainer.HostConfig {
 	}
 }
 
-// databaseWeight is the CPU weight of a database that requests none, in multiples of an app's. Many apps wait for it.
+// databaseWeight is the least CPU weight of a database, in multiples of an app's default. Many apps wait for it.
 const databaseWeight = 4
 
 func cpuShares(s Spec) int64 {
 	p := s.Assignment.Process
-	if s.Assignment.Database && s.OneOff == nil && !p.CPUReserved {
-		p.CPUMilli *= databaseWeight
+	if s.Assignment.Database && s.OneOff == nil {
+		p.CPUMilli = max(p.CPUMilli, databaseWeight*cluster.DefaultCPUMilli)
 	}
 	return max(minCPUShares, p.CPUMilli*1024/1000)
 }

@@ -29,3 +29,12 @@ func TestACPULimitStaysWithinTheHost(t *testing.T) {
 		}
 	}
 }
+
+func TestAReservationNeverLowersTheWeightOfADatabase(t *testing.T) {
+	for milli, want := range map[int64]int64{50: 409, 250: 409, 1000: 1024} {
+		p := cluster.Process{CPUMilli: milli, CPUReserved: true}
+		if got := cpuShares(Spec{Assignment: mesh.Assignment{Process: p, Database: true}}); got != want {
+			t.Errorf("%dm: got %d, want %d", milli, got, want)
+		}
+	}
+}
