@@ -69,6 +69,9 @@ func (m *Manager) measure(ctx context.Context) *api.DiskUsage {
 		usage.Problem = "logs are not divided by app, because the log store did not respond in time"
 	}
 	st := m.Store.State()
+	if note := describeUnmeasured(st, m.Self); note != "" {
+		usage.Problem = strings.TrimPrefix(usage.Problem+"; "+note, "; ")
+	}
 	usage.Apps, usage.Replicas = owned.byApp(st, m.Self), owned.largestReplicas(st, m.Self)
 	slices.SortStableFunc(usage.Uses, func(a, b api.DiskUse) int { return cmp.Compare(b.Bytes, a.Bytes) })
 	return usage
