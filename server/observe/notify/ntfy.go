@@ -50,7 +50,7 @@ func (s *Sender) ntfy(ctx context.Context, a Access, n Notification) (string, er
 	} else if a.Password != "" {
 		req.Header.Set("Authorization", "Bearer "+a.Password)
 	}
-	return s.do(req, a, topic, a.Password)
+	return s.do(req, a, u.Query().Get("auth"), a.Password, topic)
 }
 
 // ntfyPriority is from 3, the default, to 5, the most urgent.

@@ -31,6 +31,7 @@ func TestPushChannelsSendTheirRequestsAndHideTheirSecrets(t *testing.T) {
 		{cluster.TargetNtfy, Access{URL: server.URL + "/secret-topic", Password: "tk_secret"},
 			[]string{"POST / Bearer tk_secret", `"topic":"secret-topic"`, `"priority":5`}},
 		{cluster.TargetNtfy, Access{URL: server.URL + "/ntfy/secret", User: "a", Password: "b"}, []string{"POST /ntfy/ Basic YTpi"}},
+		{cluster.TargetNtfy, Access{URL: server.URL + "/ops?auth=secret"}, []string{"POST /?auth=secret"}},
 		{cluster.TargetHeartbeat, Access{URL: server.URL + "/secret?status=up"}, []string{"GET /secret?status=up"}},
 	} {
 		shown, err := c.access.Check(c.kind)
