@@ -47,6 +47,7 @@ var habits = []struct{ typed, equivalent string }{
 	{"pg:backups:download", "databases export NAME FILE"},
 	{"pg:credentials:url", "databases info --url"},
 	{"pg:outliers", "databases queries"},
+	{"databases scale queue --cache", "databases config NAME maxmemory-policy=allkeys-lru"},
 	{"redis:cli cache -a blog", "databases console cache"},
 	{"logs --dyno web.1 -a blog", "logs web.1 -a blog"},
 	{"logs --ps worker", "logs worker"},

@@ -83,6 +83,7 @@ var Equivalents = []struct{ Theirs, Ours string }{
 	{"pg backups download, pg pull", "databases export NAME FILE"},
 	{"pg backups restore", "databases restore NAME --in-place --to TIME | databases import NAME FILE"},
 	{"pg push, pg import", "databases import NAME FILE"},
+	{"databases scale --cache, redis maxmemory", "databases config NAME maxmemory-policy=allkeys-lru"},
 	{"pg outliers", "databases queries [NAME]"},
 	{"pg upgrade", "databases upgrade {NAME} --version VERSION"},
 	{"add, addons create, db create", "databases create KIND NAME"},

@@ -149,6 +149,9 @@ func checkDatabase(app *cluster.App, want *api.ServiceDatabase) error {
 		return err == nil && len(with.Extensions) == len(have.Extensions)
 	})
 	switch {
+	case want.Kind == have.Kind && want.Cache && !have.Cache && recipe.Cache:
+		return refused.Because("its cache mode is fixed").
+			WithFix("to evict keys, omit cache and change a setting", "paas databases config %s maxmemory-policy=allkeys-lru", app.Name)
 	case want.Kind != have.Kind || want.Cache != have.Cache:
 		return refused.Because("it is %s, and its kind and cache mode are fixed", have).WithHint("add a service with another name")
 	case want.Version != "" && want.Version != have.Version:

@@ -68,3 +68,11 @@ func TestASettingWithWhichTheDatabaseCrashesIsReverted(t *testing.T) {
 		wantSettings(h, 1, "map[jit:on random_page_cost:1.1 shared_buffers:100MB]")
 	})
 }
+
+func TestALaterCacheModePointsToTheEvictionSetting(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHostWithDatabases(t)
+		h.Apply("services: {db: {x-paas: {managed: {kind: valkey}}}}")
+		h.WantPlan("services: {db: {x-paas: {managed: {kind: valkey, cache: true}}}}", "maxmemory-policy=allkeys-lru")
+	})
+}
