@@ -95,6 +95,24 @@ func (r *Recipe) Restarts(release *cluster.Release, next cluster.Service) bool {
 		len(next.Settings) > 0 && !declares(release.Processes[next.Process()], "tunable")
 }
 
+// SettingsWarnings describes the stored settings of db that do not do what users expect with its current release. A failed
+// restart leaves those that were meant for the next release.
+func (r *Recipe) SettingsWarnings(db *cluster.App, release *cluster.Release) (warnings []string) {
+	s := db.Service.InRelease(release)
+	if r.Restarts(release, s) {
+		warnings = append(warnings, fmt.Sprintf("%s runs the scripts of an older paas, which ignore its settings; run: paas databases upgrade %[1]s", db.Name))
+	}
+	plan := PlanOf(s, release)
+	_, large := r.Fitting(s.Settings, plan)
+	for _, name := range large {
+		warnings = append(warnings, fmt.Sprintf("%s is too large for plan %s; run: paas databases config %s %[1]s=SIZE", name, plan, db.Name))
+	}
+	if s.Cache && s.Settings["maxmemory-policy"] == "noeviction" {
+		warnings = append(warnings, fmt.Sprintf("%s evicts nothing, but it is still a cache: paas does not protect its data by default", db.Name))
+	}
+	return warnings
+}
+
 // CheckStandby returns an error if the standby of db could not follow its primary with the settings of next.
 func (r *Recipe) CheckStandby(db *cluster.App, next cluster.Service) error {
 	for _, name := range slices.Sorted(maps.Keys(db.Service.StartSettings)) {

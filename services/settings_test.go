@@ -122,3 +122,24 @@ func TestAMemorySizeIsAPlan(t *testing.T) {
 		}
 	}
 }
+
+func TestSettingsThatMisleadHaveAWarning(t *testing.T) {
+	r, s, _ := configured("postgres", "work_mem=100MB")
+	_, cache, _ := configured("valkey", "maxmemory-policy=noeviction")
+	cache.Cache = true
+	warnings := func(s cluster.Service, plan Plan) string {
+		r, _ := Find(s.Kind)
+		processes, _ := r.Release(s, plan)
+		return fmt.Sprint(r.SettingsWarnings(&cluster.App{Name: "db", Service: &s}, &cluster.Release{Processes: processes}))
+	}
+	for want, got := range map[string]string{
+		"[]":                      warnings(s, plans[1]),
+		"config db work_mem=SIZE": warnings(s, plans[0]),
+		"still a cache":           warnings(cache, plans[0]),
+		"upgrade db":              fmt.Sprint(r.SettingsWarnings(&cluster.App{Name: "db", Service: &s}, &cluster.Release{})),
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%s lacks %s", got, want)
+		}
+	}
+}

@@ -111,6 +111,9 @@ func (s *Manager) DatabaseSettings(ctx context.Context, name cluster.AppName) (*
 	}
 	current, warnings := recipe.ParseSettings(name, out.String())
 	all.Warnings = warnings
+	if release, err := st.Release(name, app.Current); err == nil && st.ActiveDeployment(name) == nil {
+		all.Warnings = append(all.Warnings, recipe.SettingsWarnings(app, release)...)
+	}
 	for _, key := range recipe.SettingNames() {
 		setting := recipe.Settings[key]
 		all.Settings = append(all.Settings, api.DatabaseSetting{Name: key, Current: current[key], Allowed: setting.Allowed(),
