@@ -61,3 +61,29 @@ func TestFaultSettingsReachAStandby(t *testing.T) {
 		t.Errorf("the settings of a failover are reported: %s", said)
 	}
 }
+
+func TestFaultSettingsBreakNoBackupOrImport(t *testing.T) {
+	h := newServiceHost(t)
+	h.must(h.home, "databases", "create", "postgres", "db")
+	h.must(h.home, "databases", "config", "db", "temp_file_limit=1MB", "idle_session_timeout=5s", "auto_explain.log_min_duration=1s")
+	h.equal("auto_explain", h.sql("db", "select setting from pg_settings where name = 'auto_explain.log_min_duration'"), "1000")
+	// The manifest of a backup with so many files is above the limit.
+	h.sql("db", "do $$ begin for i in 1..7000 loop execute format('create table t%s ()', i); if i % 500 = 0 then commit; end if; end loop; end $$")
+	h.must(h.home, "databases", "backup", "db")
+
+	h.must(h.home, "databases", "create", "valkey", "queue", "--plan", "tiny")
+	h.must(h.home, "databases", "config", "queue", "appendfsync=no")
+	h.must(h.home, "databases", "console", "queue", "--", "set", "job", "waiting")
+	h.must(h.home, "databases", "export", "queue", "queue.rdb")
+	h.must(h.home, "databases", "console", "queue", "--", "flushall")
+	h.must(h.home, "databases", "import", "queue", "queue.rdb")
+	h.prints("waiting", "databases", "console", "queue", "--", "get", "job")
+}
+
+func TestFaultALargeMemoryTableIsRestored(t *testing.T) {
+	h := newServiceHost(t)
+	h.must(h.home, "databases", "create", "mariadb", "db")
+	h.must(h.home, "databases", "config", "db", "max_heap_table_size=64MB")
+	h.must(h.home, "databases", "console", "db", "--", "-e", "create table t (c char(250)) engine = memory select seq c from seq_1_to_25000")
+	h.must(h.home, "databases", "clone", "db", "copy")
+}
