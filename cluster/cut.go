@@ -10,7 +10,7 @@ import (
 // Cut records that a replica was stopped with open requests, because its drain time was over.
 type Cut struct {
 	ID       AllocationID  `json:"id"`
-	Requests int           `json:"requests" doc:"Open requests, including WebSockets"`
+	Requests int           `json:"requests" doc:"Open requests, without WebSockets and event streams"`
 	Drain    time.Duration `json:"drain_ns"`
 }
 

@@ -197,6 +197,9 @@ type RouterStatus struct {
 	// InFlight counts requests and upgraded connections per allocation that is in
 	// no table any more but still has some.
 	InFlight map[AllocationID]int `json:"in_flight,omitempty"`
+	// Streams counts the WebSockets and event streams among InFlight, which no drain time would see end. Routers before
+	// LevelHangs omit it.
+	Streams map[AllocationID]int `json:"streams,omitempty"`
 	// Silent has the time since which each of these allocations has accepted connections but sent no response. The
 	// router uses them only if there is no other.
 	Silent map[AllocationID]time.Time `json:"silent,omitempty"`

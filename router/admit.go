@@ -63,7 +63,7 @@ func (r *Router) admit(ex *exchange, method, sni string) (failure, bool) {
 	if rt.policy.refusesBody(ex.length) {
 		return ex.largeBody(), false
 	}
-	if ex.upgrade || ex.acceptsEvents {
+	if ex.asksForStream() {
 		if f, ok := r.holdOpen(ex); !ok {
 			return f, false
 		}

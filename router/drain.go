@@ -14,7 +14,7 @@ func (ex *exchange) cutByDrain() bool { return ex.up != nil && ex.up.Drained(tim
 
 // noteTruncation records why a response ends early. Only the log can tell, because the client has its status already.
 func (ex *exchange) noteTruncation(why cause) {
-	if why == notEnded && ex.cutByDrain() {
+	if why == notEnded && !ex.asksForStream() && ex.cutByDrain() {
 		ex.failed = failDrain.code
 	}
 }

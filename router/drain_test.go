@@ -36,3 +36,36 @@ func TestARequestThatADrainCutsOffIsReportedAsThat(t *testing.T) {
 		}
 	}
 }
+
+func TestTheStatusTellsStreamsFromRequests(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, b *bubble) {
+		b.r.SetTable(tableOf(2, routeTo("a.localhost", cluster.Upstream{Allocation: "a-2"})))
+		b.serveRaw(t, 3, func(c net.Conn, r *http.Request, sleep func(time.Duration)) {
+			if r.Header.Get("Upgrade") != "" {
+				_, _ = io.WriteString(c, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
+			} else {
+				_, _ = io.WriteString(c, rawHead+"x")
+			}
+			sleep(20 * time.Second)
+		})
+		var bodies []io.Closer
+		for _, header := range []http.Header{{"Connection": {"Upgrade"}, "Upgrade": {"websocket"}}, {"Accept": {eventStreamType}}, {}} {
+			req, _ := http.NewRequest(http.MethodGet, "https://a.localhost/", nil)
+			req.Header = header
+			resp, err := b.client(t, "http/1.1").Do(req)
+			if err != nil {
+				t.Fatal(err)
+			}
+			bodies = append(bodies, resp.Body)
+			time.Sleep(5 * time.Second)
+		}
+		b.r.SetTable(tableOf(3, routeTo("a.localhost")))
+		for i, body := range bodies {
+			if s := b.r.Status(); s.InFlight["a-2"] != 3-i || s.Streams["a-2"] != 2-i {
+				t.Errorf("after %d have ended: %+v", i, s)
+			}
+			_ = body.Close()
+			time.Sleep(6 * time.Second)
+		}
+	})
+}

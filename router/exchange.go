@@ -70,8 +70,13 @@ func (ex *exchange) outlived() bool {
 func (ex *exchange) send(up *upstream.Replica) {
 	ex.release()
 	ex.up, ex.turn = up, up.Begin()
+	if ex.asksForStream() {
+		up.AddStreams(1)
+	}
 	ex.recordAttempt(up)
 }
+
+func (ex *exchange) asksForStream() bool { return ex.upgrade || ex.acceptsEvents }
 
 // heard notes that the answer begins.
 func (ex *exchange) heard() {
@@ -88,6 +93,9 @@ func (ex *exchange) heard() {
 // release gives back the replica, if there is one.
 func (ex *exchange) release() {
 	if ex.up != nil {
+		if ex.asksForStream() {
+			ex.up.AddStreams(-1)
+		}
 		ex.up.Release()
 		ex.up = nil
 		ex.load.queue.wakeFirst()

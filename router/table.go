@@ -173,6 +173,12 @@ func (r *Router) Status() cluster.RouterStatus {
 			s.InFlight = map[cluster.AllocationID]int{}
 		}
 		s.InFlight[u.Allocation] += int(n)
+		if streams := min(n, u.Streams()); streams > 0 {
+			if s.Streams == nil {
+				s.Streams = map[cluster.AllocationID]int{}
+			}
+			s.Streams[u.Allocation] += int(streams)
+		}
 	}
 	slices.Sort(s.Hung)
 	r.replicas.Prune()

@@ -17,10 +17,12 @@ type acks struct {
 	oldest uint64 // lowest acknowledged index of the others
 	// inFlight sums the requests of allocations that are out of every table.
 	inFlight map[cluster.AllocationID]int
+	// streams sums the WebSockets and event streams among them.
+	streams map[cluster.AllocationID]int
 }
 
 func readAcks(live []cluster.NodeID, statuses map[cluster.NodeID]cluster.RouterStatus) acks {
-	k := acks{inFlight: map[cluster.AllocationID]int{}}
+	k := acks{inFlight: map[cluster.AllocationID]int{}, streams: map[cluster.AllocationID]int{}}
 	for _, router := range live {
 		k.live++
 		st, ok := statuses[router]
@@ -33,6 +35,7 @@ func readAcks(live []cluster.NodeID, statuses map[cluster.NodeID]cluster.RouterS
 		}
 		for id, n := range st.InFlight {
 			k.inFlight[id] += n
+			k.streams[id] += st.Streams[id]
 		}
 	}
 	return k

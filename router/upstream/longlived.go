@@ -23,3 +23,9 @@ func IsLongLived(ctx context.Context) bool { return ctx.Value(longLivedKey{}) !=
 func (u *Replica) DialLongLived() (*Conn, error) {
 	return u.conns.open(WithLongLived(context.Background()))
 }
+
+// AddStreams changes the result of Streams. Call it between Hold and Release.
+func (u *Replica) AddStreams(n int64) { u.streams.Add(n) }
+
+// Streams returns how many holders are WebSockets or event streams.
+func (u *Replica) Streams() int64 { return u.streams.Load() }

@@ -37,6 +37,7 @@ type Replica struct {
 	stats     atomic.Pointer[Stats] // nil unless the app has a canary
 	host      *remote               // nil for this host, or if hosts are not probed
 	held      atomic.Int64          // holders, and retiredBit
+	streams   atomic.Int64          // the holders that are WebSockets or event streams
 	h2c       *http.Transport
 	conns     *connPool
 	changed   func() // Config.Changed
