@@ -25,7 +25,7 @@ func (s *State) CommandTraffic(a *App) TrafficRules {
 }
 
 // WithFile combines t, the rules that were set by command, with those of a file, which may be nil. The file decides the
-// settings that it states, but never admits a client that t refuses.
+// settings that it states, but never admits a client that t refuses, or logs more of its address.
 func (t TrafficRules) WithFile(file *TrafficRules) TrafficRules {
 	if file == nil {
 		return t
@@ -33,7 +33,7 @@ func (t TrafficRules) WithFile(file *TrafficRules) TrafficRules {
 	all, access := t.With(TrafficRules{}, *file), t.restrictedBy(file)
 	all.User, all.PasswordHash, all.SignIn, all.Except, all.Allow = t.User, t.PasswordHash, access.SignIn, access.Except, access.Allow
 	all.Deny, all.Headers = unionOf(t.Deny, file.Deny), MergeHeaders(t.Headers, file.Headers)
-	all.DenyAgents, all.DenyPaths = access.DenyAgents, access.DenyPaths
+	all.DenyAgents, all.DenyPaths, all.LogAddress = access.DenyAgents, access.DenyPaths, access.LogAddress
 	return all
 }
 

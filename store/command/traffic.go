@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"slices"
 
 	"paas/cluster"
 )
@@ -15,8 +16,8 @@ type SetTraffic struct {
 	// Expected holds the rules that the proposer read. If the app's rules have changed since, the command is refused, so
 	// that the other change is not lost. If nil, any rules are replaced.
 	Expected *cluster.TrafficRules `cbor:"Instead,omitempty"`
-	// Claim has the allowlist, the denied addresses and the sign-in that the user has named. They become the command's even if
-	// the file has set the same. It needs cluster.LevelOrigins.
+	// Claim has the allowlist, the denied entries, the sign-in and the LogAddress that the user has named. They become the
+	// command's even if the file has set the same. It needs cluster.LevelOrigins.
 	Claim *cluster.TrafficRules `cbor:",omitempty"`
 }
 
@@ -71,17 +72,18 @@ func (c SetTraffic) ownRules(s *cluster.State, app *cluster.App, was, now cluste
 		if was.SignIn = was.SignIn && !c.Claim.SignIn; len(c.Claim.Allow) > 0 {
 			was.Allow = nil
 		}
-		if len(c.Claim.Deny) > 0 {
-			was.Deny = nil
-		}
-		if len(c.Claim.DenyAgents) > 0 {
-			was.DenyAgents = nil
-		}
-		if len(c.Claim.DenyPaths) > 0 {
-			was.DenyPaths = nil
+		was.Deny = unclaimed(was.Deny, c.Claim.Deny)
+		was.DenyAgents = unclaimed(was.DenyAgents, c.Claim.DenyAgents)
+		was.DenyPaths = unclaimed(was.DenyPaths, c.Claim.DenyPaths)
+		if c.Claim.LogAddress != cluster.LogFullAddress {
+			was.LogAddress = cluster.LogFullAddress
 		}
 	}
 	return new(app.OwnTraffic.AfterCommand(was, now))
+}
+
+func unclaimed(entries, claimed []string) []string {
+	return slices.DeleteFunc(slices.Clone(entries), func(entry string) bool { return slices.Contains(claimed, entry) })
 }
 
 // adoptTraffic combines the rules of the release r that now serves with those that users have set by command. The draft must
