@@ -40,10 +40,13 @@ func (b *Builder) KeepAssets(ctx context.Context, image, previous cluster.Image,
 	return kept, err
 }
 
-// mayOutliveBuild excludes pages, programs and manifests. Sprockets, for example, would pick any of two manifests.
+// assetRE matches the kinds of files that pages load. A server may run a file of any other kind, and a user who deletes a
+// document expects it to be gone.
+var assetRE = cluster.Pattern(`\.(?:m?js|css|map|json|wasm|woff2?|[ot]tf|eot|svg|png|jpe?g|gif|webp|avif|ico|mp[34]|webm|ogg|wav)$`)
+
+// mayOutliveBuild also excludes hidden files and manifests. Sprockets, for example, would pick any of two manifests.
 func mayOutliveBuild(name string) bool {
-	name = strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".br")
-	ext := path.Ext(name)
-	manifest := ext == ".json" && strings.Contains(path.Base(name), "manifest")
-	return !strings.Contains("/"+name, "/.") && ext != ".html" && ext != ".php" && !manifest
+	name = strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(name), ".gz"), ".br")
+	manifest := path.Ext(name) == ".json" && strings.Contains(path.Base(name), "manifest")
+	return assetRE().MatchString(name) && !strings.Contains("/"+name, "/.") && !manifest
 }

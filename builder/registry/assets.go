@@ -53,10 +53,13 @@ func (r *Registry) KeepAssets(ctx context.Context, image, previous cluster.Image
 	if err != nil {
 		return kept, err
 	}
-	if workDir, _ := next.settings["WorkingDir"].(string); !path.IsAbs(a.Dir) {
+	workDir, _ := next.settings["WorkingDir"].(string)
+	if !path.IsAbs(a.Dir) {
 		a.Dir = path.Join("/", workDir, a.Dir)
 	}
-	a.Dir = path.Clean(a.Dir)
+	if a.Dir = path.Clean(a.Dir); !a.SkipBase && below(path.Clean(workDir)+"/", a.Dir) {
+		return kept, fmt.Errorf("%s includes the working directory, so deleted code would return", a.Dir)
+	}
 	first := 0
 	for a.SkipBase && first < min(old.own, next.own) && old.layers[first] == next.layers[first] {
 		first++

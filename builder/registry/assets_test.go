@@ -74,3 +74,11 @@ func TestOnlyMissingAssetsAreKeptAndOnlyForAWhile(t *testing.T) {
 		t.Error("a link counts as the directory")
 	}
 }
+
+func TestTheWorkingDirectoryIsNoDirectoryOfAssets(t *testing.T) {
+	r := acceptingPushes(t)
+	assets := Assets{Dir: "/w/", Match: func(string) bool { return true }, MaxAge: time.Hour, MaxBytes: 9}
+	if kept, err := r.KeepAssets(t.Context(), r.imageWith(t, "w/"), r.imageWith(t, "w/ w/migration.js"), assets); err == nil {
+		t.Errorf("%d files were kept", kept.Files)
+	}
+}
