@@ -25,6 +25,9 @@ type trafficModel struct {
 	Headers        *[]string       `tfsdk:"headers"`
 	Allow          *[]string       `tfsdk:"allow"`
 	Deny           *[]string       `tfsdk:"deny"`
+	DenyAgents     *[]string       `tfsdk:"deny_agents"`
+	DenyPaths      *[]string       `tfsdk:"deny_paths"`
+	LogAddress     *string         `tfsdk:"log_address"`
 	Except         *[]string       `tfsdk:"except"`
 	SignIn         *bool           `tfsdk:"sign_in"`
 	Sticky         *bool           `tfsdk:"sticky"`
@@ -49,6 +52,9 @@ func newTraffic() resource.Resource {
 			"headers":         list("Response headers, each as Name: value."),
 			"allow":           list("The only addresses and ranges that can reach the app."),
 			"deny":            list("Blocked addresses and ranges."),
+			"deny_agents":     list("Blocks user agents that contain one of these texts, ignoring case."),
+			"deny_paths":      list("Blocked path prefixes."),
+			"log_address":     optional("How much of a client's address is logged: full, short or none."),
 			"except":          list("The paths that need no sign-in."),
 			"sign_in":         schema.BoolAttribute{Optional: true, Description: "Admit only users who have a role in the app."},
 			"sticky":          schema.BoolAttribute{Optional: true, Description: "Sticky sessions."},
@@ -67,7 +73,8 @@ func (m trafficModel) since(old trafficModel) api.ChangeTraffic {
 		Rate: setOrRemove(old.Rate, m.Rate, ""), Headers: setOrRemove(old.Headers, m.Headers, none),
 		Allow: setOrRemove(old.Allow, m.Allow, none), Deny: setOrRemove(old.Deny, m.Deny, none),
 		SignIn: setOrRemove(old.SignIn, m.SignIn, false), Except: setOrRemove(old.Except, m.Except, none),
-		Sticky: setOrRemove(old.Sticky, m.Sticky, false),
+		Sticky: setOrRemove(old.Sticky, m.Sticky, false), LogAddress: setOrRemove(old.LogAddress, m.LogAddress, ""),
+		DenyAgents: setOrRemove(old.DenyAgents, m.DenyAgents, none), DenyPaths: setOrRemove(old.DenyPaths, m.DenyPaths, none),
 	}
 }
 
@@ -129,6 +136,9 @@ func readTraffic(ctx context.Context, s *session, m *trafficModel) error {
 	refreshManaged(m.Headers, append([]string{}, live.Headers...), live, api.ChangeTraffic{Headers: m.Headers})
 	refreshManaged(m.Allow, append([]string{}, live.Allow...), live, api.ChangeTraffic{Allow: m.Allow})
 	refreshManaged(m.Deny, append([]string{}, live.Deny...), live, api.ChangeTraffic{Deny: m.Deny})
+	refreshManaged(m.DenyAgents, append([]string{}, live.DenyAgents...), live, api.ChangeTraffic{DenyAgents: m.DenyAgents})
+	refreshManaged(m.DenyPaths, append([]string{}, live.DenyPaths...), live, api.ChangeTraffic{DenyPaths: m.DenyPaths})
+	refreshManaged(m.LogAddress, cmp.Or(string(live.LogAddress), "full"), live, api.ChangeTraffic{LogAddress: m.LogAddress})
 	refreshManaged(m.Except, append([]string{}, live.Except...), live, api.ChangeTraffic{Except: m.Except})
 	refreshManaged(m.SignIn, live.SignIn, live, api.ChangeTraffic{SignIn: m.SignIn})
 	refreshManaged(m.Sticky, live.Sticky, live, api.ChangeTraffic{Sticky: m.Sticky})
@@ -154,6 +164,11 @@ func deleteTraffic(ctx context.Context, s *session, m trafficModel) error {
 	if value(m.SignIn) || len(value(m.Allow))+len(value(m.Deny)) > 0 {
 		s.diags.AddWarning(string(m.App)+" keeps its access rules", "to remove them: paas traffic unset sign-in allow deny -a "+string(m.App))
 	}
+	if len(value(m.DenyAgents))+len(value(m.DenyPaths)) > 0 || cmp.Or(value(m.LogAddress), "full") != "full" {
+		s.diags.AddWarning(string(m.App)+" keeps its rules about clients",
+			"to remove them: paas traffic unset deny-agent deny-path log-address -a "+string(m.App))
+	}
+	m.DenyAgents, m.DenyPaths, m.LogAddress = nil, nil, nil
 	m.SignIn, m.Except, m.Allow, m.Deny = nil, nil, nil, nil
 	return s.changeTraffic(ctx, m.App, trafficModel{}.since(m))
 }

@@ -70,3 +70,26 @@ func TestRulesDoNotMoveWhenTheirAppCannotBeRead(t *testing.T) {
 		t.Errorf("sign-in of the other app is %t: %v", live.SignIn, err)
 	}
 }
+
+func TestClientRulesChangeOnlyWhereTheyAreStated(t *testing.T) {
+	live := &cluster.TrafficRules{}
+	s := trafficSession(t, map[string]*cluster.TrafficRules{"shop": live})
+	want := cluster.TrafficRules{DenyAgents: []string{"Bot"}, DenyPaths: []string{"/a"}, LogAddress: cluster.LogNoAddress}
+	stated := trafficModel{App: "shop", DenyAgents: &[]string{"Bot"}, DenyPaths: &[]string{"/a"}, LogAddress: new("none")}
+	other := trafficModel{App: "shop", Sticky: new(false)}
+	for _, m := range []trafficModel{stated, other} {
+		if err := applyTraffic(t.Context(), s, change[trafficModel]{planned: &m}); err != nil || !live.Equal(want) {
+			t.Errorf("after an apply: %v, %v", live, err)
+		}
+		if err := deleteTraffic(t.Context(), s, m); err != nil || !live.Equal(want) {
+			t.Errorf("after a destroy: %v, %v", live, err)
+		}
+	}
+	if err := applyTraffic(t.Context(), s, change[trafficModel]{old: &stated, planned: &other}); err != nil || !live.Empty() {
+		t.Errorf("after the keys were removed: %v, %v", live, err)
+	}
+	err := readTraffic(t.Context(), s, &stated)
+	if err != nil || len(*stated.DenyAgents)+len(*stated.DenyPaths) > 0 || *stated.LogAddress != "full" {
+		t.Errorf("the drift is not in the state: %v", err)
+	}
+}
