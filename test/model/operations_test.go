@@ -64,6 +64,7 @@ func appOperations() map[string]modelOperation {
 		"set a job":                   {1, (*model).setJob, guarded},
 		"remove a job":                {1, (*model).removeJob, 0},
 		"restart":                     {1, (*model).restartApp, 0},
+		"hang":                        {1, (*model).hang, byNobody},
 		"rename":                      {1, (*model).rename, 0},
 		"destroy and recreate":        {1, (*model).recreate, 0},
 		"review":                      {1, (*model).review, 0},

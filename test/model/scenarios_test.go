@@ -51,6 +51,9 @@ func appScenarios() map[string]string {
 		"limits survive, and a cancelled task changes nothing": `
 			limit CPU and swap @blog 1; cancel a task; deploy; roll back; cancel a task @ 11; limit CPU and swap @ 3; roll back;
 			limit CPU and swap @shop/web 2; apply`,
+		"a hang changes nothing, and bots stay blocked": `
+			block a bot @blog 1; hang; rename; hang; deploy; hang @ 1; roll back; review @ 1; set a check; hang; block a bot;
+			block a bot @shop/web 1; hang; apply; clone`,
 		"previews tell whether there is downtime": `
 			restart; detach the volume; restart; set a variable; set a variable; set a variable @ 1; roll back; deploy;
 			link; promote; deploy in a task; retry with a variable; roll back @ 1`,
