@@ -37,7 +37,7 @@ func TestManualHasTheCodesNumbers(t *testing.T) {
 			fmt.Sprintf("has %g s to pass", cluster.DefaultBootLimit.Seconds()),
 			fmt.Sprintf("every %g s with a timeout of %g s", cluster.DefaultCheckInterval.Seconds(), cluster.DefaultCheckTimeout.Seconds()),
 			fmt.Sprintf("after %d consecutive failures", cluster.DefaultCheckFailures),
-			fmt.Sprintf("The default is %d MiB", cluster.DefaultMemoryBytes>>20),
+			fmt.Sprintf("may use %d MiB and reserves %d MiB", cluster.ElasticMemoryBytes>>20, cluster.ElasticReservedBytes>>20),
 		},
 	}
 	for _, rule := range cluster.DefaultAlertRules() {
