@@ -135,6 +135,9 @@ func addTarget(ctx context.Context, in *command.Invocation) error {
 
 // targetPassword reads a password or token. It returns "" if no flag names a file.
 func targetPassword(in *command.Invocation) (cluster.Redacted, error) {
+	if in.IsSet("token-file") && in.IsSet("password-file") {
+		return "", cluster.Invalid("password", "a channel has either a token or a password").WithoutFlag("password-file")
+	}
 	name := cmp.Or(in.String("token-file"), in.String("password-file"))
 	if name == "" {
 		return "", nil

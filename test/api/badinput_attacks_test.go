@@ -93,7 +93,8 @@ var bodies = map[string]string{
 	"set-maintenance": `{"on":false,"page":"<h1>Back soon</h1>"}`,
 	"restart":         `{"types":["web"]}`,
 	"stop":            `{"types":["web"],"start":true}`,
-	"adjust-process": `{"memory_bytes":67108864,"cpu_milli":100,"port":80,"check":{"kind":"http","path":"/up","boot_ns":1000000000,` +
+	"adjust-process": `{"memory_bytes":67108864,"cpu_milli":100,"reserved_bytes":33554432,"cpu_limit_milli":500,"swap_bytes":67108864,` +
+		`"restart_bytes":50331648,"port":80,"check":{"kind":"http","path":"/up","boot_ns":1000000000,` +
 		`"interval_ns":1000000000,"timeout_ns":1000000000,"failures":2}}`,
 	"set-job":           `{"command":"ok","cron":"@daily","timezone":"UTC","concurrency":"forbid","timeout_ns":60000000000}`,
 	"start-run":         `{"command":["ok"],"env":{"LEVEL":"info"}}`,
@@ -122,15 +123,15 @@ var bodies = map[string]string{
 		`"link":{"to":"shop","variable":"URL","replace":false,"databases":["queue"],"pool":false}}`,
 	"rebuild":               `{"since":"2026-01-02T15:04:05Z"}`,
 	"link":                  `{"to":"missing","variable":"API_URL","replace":false,"databases":["queue"],"pool":false}`,
-	"create-service":        `{"name":"blog","kind":"postgres","version":"17","plan":"tiny","reuse":false,"node":"","cache":false,"standby":false,"sync":false,"extensions":["pgvector"],"connections":20,"from":"","to":"2026-01-02T03:04:05Z"}`,
+	"create-service":        `{"name":"blog","kind":"postgres","version":"17","plan":"tiny","reuse":false,"node":"","cache":false,"standby":false,"sync":false,"extensions":["pgvector"],"connections":20,"settings":{"work_mem":"8MB"},"from":"","to":"2026-01-02T03:04:05Z"}`,
 	"rotate-password":       `{}`,
 	"change-standby":        `{"action":"off","node":"","accept_loss":false}`,
 	"upgrade-service":       `{"action":"finish","version":"18","name":"next","extensions":["pgvector"]}`,
 	"back-up-volume":        `{"action":"off"}`,
-	"copy-volume":           `{"action":"clone","name":"copy","node":"","in_place":false,"empty":false,"from":"","to":"2026-01-02T03:04:05Z"}`,
+	"copy-volume":           `{"action":"clone","name":"copy","node":"","disk":"","in_place":false,"empty":false,"from":"","to":"2026-01-02T03:04:05Z"}`,
 	"set-backup-storage":    `{"bucket":{"url":"http://127.0.0.1","key_id":"id","region":"","ca":""},"secret":"hunter2"}`, // without a bucket's name nothing is sent
-	"scale-service":         `{"plan":"tiny","connections":20}`,
-	"create-volume":         `{"name":"data","node":"node-1"}`,
+	"scale-service":         `{"plan":"tiny","connections":20,"settings":{"work_mem":"8MB"}}`,
+	"create-volume":         `{"name":"data","node":"node-1","location":{"disk":"","directory":""}}`,
 	"attach-volume":         `{"process":"web","path":"/data","share":false}`,
 	"adopt-volume":          `{"app":"blog","name":"found","node":"node-1"}`,
 	"accept-volume-loss":    `{"confirm":"data"}`,
@@ -356,6 +357,10 @@ func tamed(a *attack) string {
 		return "documented as the default"
 	case a.name == "adjust-process" && a.field != "body" && (a.value == "json 0" || a.value == "json {}"):
 		return "zero fields keep their values"
+	case a.name == "adjust-process" && a.value == "json -1" && slices.Contains([]string{"body.cpu_limit_milli", "body.swap_bytes", "body.restart_bytes"}, a.field):
+		return "it turns the setting off"
+	case strings.HasPrefix(key, "create-volume body.location") && (a.field == "body.location" && a.value == "json {}" || a.value == `json ""` || isText && text == ""):
+		return "it is the default disk"
 	case key == "adjust-process body.check.path" && (text == "" || a.value == `json ""` || cluster.ValidateCheckPath(text) == nil):
 		return "any path may be checked"
 	case key == "deploy body.config" && a.value == "json {}", key == "deploy body.config.unset" && a.value == "json []":

@@ -27,7 +27,7 @@ func (m *model) tune(db cluster.AppName, n int) error {
 }
 
 func (m *model) reserveDatabaseCPU(db cluster.AppName, n int) error {
-	m.ask(db, "cpu")
+	m.ask(db, "cpu", "size")
 	in := api.AdjustProcess{CPUMilli: int64(10 + n%10)}
 	return servertest.ErrorOf(m.client().AdjustProcess(m.ctx(), db, m.state().LookupApp(db).Service.Process(), in))
 }
