@@ -57,11 +57,15 @@ func (s *State) edition(a *App) int64 {
 	return 0
 }
 
-// Static reports whether the web process is the file server for static sites. Earlier versions set ReservedBytes only for
+// Static reports whether the web process is the file server for static sites. Earlier builders set ReservedBytes only for
 // static sites, and their releases have no other sign of one.
 func (r *Release) Static() bool {
-	web := r.Processes[ProcessWeb]
-	return web.ReservedBytes > 0 && !web.Dynamic && len(web.Command) == 0
+	built := r.Processes[ProcessWeb]
+	if r.Declaration != nil { // every Compose service has a reservation
+		built = cmp.Or(r.Origin, &Origin{}).Processes[ProcessWeb]
+	}
+	web, exists := r.Processes[ProcessWeb]
+	return exists && built.ReservedBytes > 0 && !built.Dynamic && len(web.Command) == 0
 }
 
 // static reports whether a's current release and the releases of all its upstreams are static sites.
