@@ -71,21 +71,26 @@ func (d *Docker) ensureOffered(ctx context.Context, s Spec, m cluster.Mount, rec
 	data := record.offered
 	data.Reserved = []string{d.socket(), filepath.Join(record.Mountpoint, "../../.."), filepath.Join(record.Mountpoint, "../..")}
 	if pin, err = d.offers.Pin(ctx, data); err != nil {
-		return "", unavailable(m, err)
+		return "", s.unavailable(m, err)
 	}
 	switch content, _ := d.offeredContent(ctx, record); { // ListVolumes reports a mark that cannot be saved
 	case ctx.Err() != nil:
-		return "", unavailable(m, fmt.Errorf("%s %w", data.Path(), offers.ErrHung))
+		return "", s.unavailable(m, fmt.Errorf("%s %w", data.Path(), offers.ErrHung))
 	case content.Lacks(m) && data.Directory != "":
-		return "", unavailable(m, fmt.Errorf("%s was replaced by an empty directory (mount its disk, or put a file in it)", data.Directory))
+		return "", s.unavailable(m, fmt.Errorf("%s was replaced by an empty directory (mount its disk, or put a file in it)", data.Directory))
 	case content.Lacks(m):
 		return "", lostVolume(s.Assignment.App, m)
 	}
 	return pin, nil
 }
 
-func unavailable(m cluster.Mount, reason error) error {
-	return fmt.Errorf("volume %s: %v, so %w", m.Name, reason, ErrNoVolume)
+// unavailable returns an ErrNoVolume. An existing directory may be mistyped, and then fails every release until it is detached.
+func (s Spec) unavailable(m cluster.Mount, reason error) error {
+	if m.Location.Directory == "" {
+		return fmt.Errorf("volume %s: %v, so %w", m.Name, reason, ErrNoVolume)
+	}
+	return fmt.Errorf("volume %s: %v, so %w. To run without it: %s",
+		m.Name, reason, ErrNoVolume, cluster.DetachAdvice(s.Assignment.App, m.Name))
 }
 
 // dataName returns the offers.Volume.Name of a new record. It has no name of an app or a volume, because those can change.
@@ -130,11 +135,11 @@ func (d *Docker) createRecord(ctx context.Context, s Spec, m cluster.Mount) (*st
 	data := offeredData(labels)
 	if m.Fresh {
 		if err := d.offers.Create(ctx, data); err != nil {
-			return nil, unavailable(m, err)
+			return nil, s.unavailable(m, err)
 		}
 	}
 	if empty, err := offers.With(ctx, &d.offers, data, isEmpty); err != nil {
-		return nil, unavailable(m, err)
+		return nil, s.unavailable(m, err)
 	} else if empty && !m.Fresh && data.Directory == "" {
 		return nil, lostVolume(s.Assignment.App, m)
 	}

@@ -87,3 +87,18 @@ func TestAnExistingDirectoryMayBeEmptiedButNotReplaced(t *testing.T) {
 	want(cluster.ContentEmptied, os.Remove(dir+"/letter"))
 	want(cluster.ContentLost, os.Rename(dir, dir+"2"), os.Mkdir(dir, 0o700))
 }
+
+func TestAnUnusableDirectoryNamesTheDetachCommand(t *testing.T) {
+	d := stubEngine(t, nil)
+	offer := offerWith(t, d, "photos")
+	if err := os.Symlink("photos", offer+"/link"); err != nil {
+		t.Fatal(err)
+	}
+	for _, dir := range []string{offer + "/missing", offer + "/link"} {
+		m := cluster.Mount{Volume: "vol-1", Name: "typo", Fresh: true, Location: cluster.VolumeLocation{Directory: dir}}
+		_, err := d.VolumeDir(t.Context(), "blog", m)
+		if !errors.Is(err, ErrNoVolume) || !strings.HasSuffix(err.Error(), "paas volumes detach typo -a blog") {
+			t.Errorf("%s: %v", dir, err)
+		}
+	}
+}

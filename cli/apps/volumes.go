@@ -124,6 +124,9 @@ func awaitedVolumes(ctx context.Context, in *command.Invocation, list *api.Proce
 
 // RecoveryOptions returns the ways to recover from the loss of v's data, with their commands.
 func RecoveryOptions(v *api.VolumeInfo) string {
+	if dir := v.Location.Directory; dir != "" { // paas neither replaces it nor restores into it
+		return "mount its disk again, put a file in " + dir + ", or run without it: " + cluster.DetachAdvice(v.App, v.Name)
+	}
 	restore := fmt.Sprintf("paas volumes restore %s --in-place -a %s", v.Name, v.App)
 	if v.Service {
 		restore = fmt.Sprintf("paas databases restore %s --in-place", v.App)

@@ -60,3 +60,11 @@ func TestAVolumeThatAwaitsItsRestoreIsNotGivenUp(t *testing.T) {
 		t.Errorf("the doctor found %+v", found)
 	}
 }
+
+func TestAdviceForAnExistingDirectoryHasNoRefusedCommand(t *testing.T) {
+	v := api.VolumeInfo{Volume: cluster.Volume{App: "blog", Name: "photos", Location: cluster.VolumeLocation{Directory: "/mnt/photos"}}}
+	if got := RecoveryOptions(&v); strings.Contains(got, "accept-loss") || strings.Contains(got, "--in-place") ||
+		!strings.HasSuffix(got, "paas volumes detach photos -a blog") {
+		t.Errorf("the advice is %q", got)
+	}
+}
