@@ -51,13 +51,17 @@ func offerDirectory(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.Print(offer, func(o *display.Output) {
-		o.Done("%s is offered for volumes", offer.Path)
-		if len(offer.Mounts) == 0 {
-			o.Warnf("it is on the root file system; if a disk belongs there, mount it and run this command again")
-		}
-		o.Next("paas volumes create data --disk " + offer.Path)
-	})
+	return in.Print(offer, func(o *display.Output) { printOffer(o, offer) })
+}
+
+// printOffer mentions the delay instead of waiting, because root on a node may have no login with which to ask the cluster.
+func printOffer(o *display.Output, offer offers.Offer) {
+	o.Done("%s is offered for volumes", offer.Path)
+	o.Notef("A running node takes a few seconds to report it. Before `paas apply`, wait until `paas nodes info NODE` lists it.\n")
+	if len(offer.Mounts) == 0 {
+		o.Warnf("it is on the root file system; if a disk belongs there, mount it and run this command again")
+	}
+	o.Next("paas volumes create data --disk " + offer.Path)
 }
 
 func listOffers(ctx context.Context, in *command.Invocation, data string) error {
