@@ -72,7 +72,7 @@ func FindPlan(name string) (Plan, error) {
 		if bytes < plans[0].MemoryBytes || bytes > maxPlanBytes {
 			return Plan{}, cluster.Invalid("plan", "a database cannot have %s of memory", name).
 				Because("the range is %s to %s", format.Memory(plans[0].MemoryBytes), format.Memory(maxPlanBytes)).
-				WithFix("for example", "paas databases scale NAME --plan 768M")
+				WithFlags("for example", "plan=768M")
 		}
 		return PlanWith(bytes), nil
 	}

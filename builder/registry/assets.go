@@ -58,7 +58,7 @@ func (r *Registry) KeepAssets(ctx context.Context, image, previous cluster.Image
 		a.Dir = path.Join("/", workDir, a.Dir)
 	}
 	if a.Dir = path.Clean(a.Dir); !a.SkipBase && below(path.Clean(workDir)+"/", a.Dir) {
-		return kept, fmt.Errorf("%s includes the working directory, so deleted code would return", a.Dir)
+		return kept, cluster.Invalid("paas.toml", "%s includes the working directory, so deleted code would return", a.Dir)
 	}
 	first := 0
 	for a.SkipBase && first < min(old.own, next.own) && old.layers[first] == next.layers[first] {
@@ -69,7 +69,7 @@ func (r *Registry) KeepAssets(ctx context.Context, image, previous cluster.Image
 		return kept, err
 	}
 	if e, found := has[a.Dir]; !a.SkipBase && (!found || e.Typeflag != tar.TypeDir) {
-		return kept, fmt.Errorf("the image has no directory %s", a.Dir)
+		return kept, cluster.Invalid("paas.toml", "the image has no directory %s", a.Dir)
 	}
 	had, err := s.tree(ctx, old.layers, first, a.Dir)
 	if err != nil {

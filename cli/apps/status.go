@@ -222,8 +222,11 @@ func printFailure(in *command.Invocation, app *api.AppInfo) {
 		why = ": " + format.OneLine(x.Failure.Message)
 	}
 	in.Out.Warnf("%s %s%s (%s)", x.Release, x.FailureText(), why, display.Ago(x.FinishedAt))
-	in.Out.Next(fmt.Sprintf("paas logs --release %s -a %s", x.Release, app.Name),
-		fmt.Sprintf("paas rollback %s --again -a %s", x.Release, app.Name))
+	next := fmt.Sprintf("paas rollback %s --again -a %s", x.Release, app.Name)
+	if app.Service != nil {
+		next = "paas databases config " + string(app.Name)
+	}
+	in.Out.Next(fmt.Sprintf("paas logs --release %s -a %s", x.Release, app.Name), next)
 }
 
 // releaseText describes the current release, with its author and age.

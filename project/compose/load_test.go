@@ -113,6 +113,7 @@ func TestKeysAreTranslatedNotedOrRefused(t *testing.T) {
 		"x-paas: {check: {path: /up}, public: true}":                                    {"kind:http,path:/up"},
 		"deploy: {replicas: 3, resources: {limits: {memory: 1g, cpus: '2'}}}":           {"replicas:{main:3}", "memory_bytes:1073741824", "cpu_limit_milli:2000"},
 		"cpus: 0.5\nmem_limit: 256m\nmemswap_limit: 1g":                                 {"cpu_limit_milli:500", "swap_bytes:805306368"},
+		"mem_limit: 100m\nmem_reservation: 200m":                                        {"above the memory limit"},
 		"x-paas: {memory: 1G, reservation: 64M}":                                        {"memory_bytes:1073741824", "reserved_bytes:67108864"},
 		"x-paas: {autoscale: {max: 4}, release: bin/migrate, domains: [A.example.com]}": {"autoscale:{web:{min:1,max:4", "release:{command:[bin/migrate]", "host:a.example.com"},
 		"x-paas: {memory: lots}":                                                        {"refused compose.yaml:4 a x-paas.memory: memory must be a memory size"},

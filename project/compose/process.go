@@ -149,6 +149,9 @@ func (s *service) readResources(set detect.ProcessSettings) {
 	p.ReservedBytes = cmp.Or(set.ReservedBytes, set.MemoryBytes, int64(reserved.MemoryBytes), int64(s.MemReservation))
 	p.CPUMilli = cmp.Or(set.CPUMilli, int64(math.Round(float64(reserved.NanoCPUs)*1000)))
 	p.CPUReserved = p.CPUMilli > 0
+	if p.MemoryBytes > 0 && p.ReservedBytes > p.MemoryBytes {
+		s.note("mem_reservation", "", "it is above the memory limit, so only that is reserved")
+	}
 	s.readCPUAndSwap(limits)
 	if p.Container.Pids = int(cmp.Or(limits.Pids, s.PidsLimit)); p.Container.Pids < 0 || p.Container.Pids > cluster.MaxPids {
 		p.Container.Pids = cluster.MaxPids

@@ -39,7 +39,7 @@ func (s *processService) AdjustProcess(
 	})
 }
 
-// checkSize refuses the settings that the memory limit would leave without effect.
+// checkSize refuses the settings that a limit would leave without effect.
 func checkSize(st *cluster.State, app *cluster.App, t cluster.ProcessType, m cluster.ManualSettings) error {
 	p, exists := releaseplan.ProcessesOf(st, app.Name, app.Current)[t]
 	if !exists {
@@ -49,6 +49,9 @@ func checkSize(st *cluster.State, app *cluster.App, t cluster.ProcessType, m clu
 	if m.ReservedBytes > p.MemoryBytes {
 		return refused.Because("the reservation is above the memory limit of %s", format.Memory(p.MemoryBytes)).
 			WithFlags("raise the limit too", "memory=SIZE")
+	}
+	if p.CPULimitMilli != 0 && p.Size().CPUMilli > p.CPULimitMilli && cmp.Or(m.CPUMilli, m.CPULimitMilli) != 0 {
+		return refused.Because("the CPU reservation is above the CPU limit").WithFlags("set both", "cpu=CORES", "cpu-limit=CORES")
 	}
 	if why := releaseplan.UnusedRestart(t, p); why != "" && m.RestartBytes > 0 {
 		return refused.Because("%s", why).WithoutFlag("restart-above")

@@ -117,7 +117,7 @@ func onlyRemoves(in api.ChangeTraffic) bool {
 func notesOn(ctx context.Context, st *cluster.State, app *cluster.App, info *api.TrafficInfo, was cluster.TrafficRules) (notes []string) {
 	next := st.CommandTraffic(app).AfterCommand(was, info.TrafficRules).WithFile(st.FileTraffic(app))
 	if st.FileTraffic(app) != nil && !info.With(was, was).Equal(was.With(was, was)) && next.With(was, was).Since(info.With(was, was), "") != "" {
-		notes = append(notes, "the next deployment will replace this with the rules in [process.web.traffic] of paas.toml or x-paas")
+		notes = append(notes, "the next deployment will restore the rules in [process.web.traffic] of paas.toml or x-paas")
 	}
 	if was.PasswordHash != "" && info.User != "" && info.PasswordHash != was.PasswordHash {
 		notes = append(notes, "the old password is no longer valid: browsers will prompt for the new one")

@@ -38,8 +38,9 @@ func (m *Manager) ExportProject(ctx context.Context, name cluster.ProjectName, n
 		}
 	}
 	for _, app := range apps {
-		out.Project.Services = append(out.Project.Services, exportApp(st, app, serviceOf))
-		if omitted := omittedSettings(st, app); len(omitted) > 0 {
+		service := exportApp(st, app, serviceOf)
+		out.Project.Services = append(out.Project.Services, service)
+		if omitted := omittedSettings(st, app, service); len(omitted) > 0 {
 			out.Notes = append(out.Notes, fmt.Sprintf("%s: not exported, and kept by apply: %s", app.Name, strings.Join(omitted, ", ")))
 		}
 	}
@@ -214,10 +215,14 @@ func exportNetworks(apps []*cluster.App, all []api.ProjectService) {
 }
 
 // omittedSettings names the settings of an app for which the file has no key.
-func omittedSettings(st *cluster.State, app *cluster.App) (names []string) {
+func omittedSettings(st *cluster.State, app *cluster.App, s api.ProjectService) (names []string) {
+	traffic := st.CommandTraffic(app)
+	adjusted := s.Declaration == nil &&
+		slices.ContainsFunc(slices.Collect(maps.Values(st.ManualSettingsOf(app))), func(m cluster.ManualSettings) bool { return m.Job == nil })
 	detached := slices.ContainsFunc(slices.Collect(st.VolumesOf(app.Name)), func(v *cluster.Volume) bool { return !v.Attached() })
 	jobs := slices.ContainsFunc(slices.Collect(maps.Values(st.ManualSettingsOf(app))), func(m cluster.ManualSettings) bool { return m.Job != nil })
-	for name, set := range map[string]bool{"cron jobs of paas jobs set": jobs, "traffic rules": app.Traffic != nil, "maintenance mode": app.Maintenance != nil,
+	for name, set := range map[string]bool{"cron jobs of paas jobs set": jobs, "sizes and health checks of paas ps": adjusted,
+		"traffic rules": !traffic.Empty(), "maintenance mode": app.Maintenance != nil,
 		"Git source": app.Source != nil, "review apps": app.Reviews != nil, "stopped processes": len(app.Stopped) > 0,
 		"build settings": app.BuildSettings != nil, "update policy": app.OwnUpdates().Settings.Policy.Checks(),
 		"build folder": app.Folder != "", "deploy branch": app.DeployBranch != "", "detached volumes": detached && app.Service == nil} {

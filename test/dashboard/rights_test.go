@@ -70,7 +70,7 @@ func (v *visitor) read(at, from string) {
 	page := v.request(http.MethodGet, at, from, nil)
 	for _, link := range links.FindAllStringSubmatch(page, -1) {
 		address := html.UnescapeString(link[1])
-		if !strings.Contains(address, "commit=") { // other parameters only filter a page
+		if !strings.Contains(address, "commit=") && !strings.Contains(address, "/block?") { // other parameters only filter a page
 			address, _, _ = strings.Cut(address, "?")
 		}
 		v.read(address, at)

@@ -27,6 +27,7 @@ func (p *Pool) keepAssets(ctx context.Context, job Job, result *builder.Result) 
 		}
 		kept, err := p.config.Images.KeepAssets(ctx, *image, previous, dir)
 		if err != nil {
+			p.Log.Warn("failed to keep the assets of a release", "app", string(job.App.Name), "err", err)
 			req.Warn(fmt.Sprintf("the assets of %s were not kept: %s; see: paas help deploying", current.Version, control.ErrorLine(err)))
 			return
 		}

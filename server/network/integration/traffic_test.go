@@ -48,12 +48,12 @@ func TestRuleChangesWarnOfOverwrites(t *testing.T) {
 			}
 			sticky := step.says == ""
 			if notes := change(api.ChangeTraffic{Sticky: &sticky}); strings.Contains(notes,
-				"the next deployment will replace this") {
+				"the next deployment will restore the rules") {
 				t.Errorf("a command after a push with %q: %q", step.allow, notes)
 			}
 		}
 		h.MustDeploy("blog", map[string]string{"Procfile": "web: ok\n", "allow": "10.9.9.9/32"})
-		if notes := change(api.ChangeTraffic{Allow: &[]string{}}); !strings.Contains(notes, "the next deployment will replace this") {
+		if notes := change(api.ChangeTraffic{Allow: &[]string{}}); !strings.Contains(notes, "the next deployment will restore the rules") {
 			t.Errorf("removing the file's allowlist: %q", notes)
 		}
 	})

@@ -75,7 +75,9 @@ func (a *Access) checkURL(kind cluster.TargetKind) (shown string, err error) {
 	u, err := url.Parse(a.URL)
 	bad := cluster.Invalid("url", "the URL is not valid").WithHint("for example: https://alerts.example.com/hook")
 	switch {
-	case err != nil || len(a.URL) > maxURL: // the error would repeat the URL
+	case err != nil: // the error would repeat the URL
+		return "", bad.Because("it must be a well-formed URL that starts with http:// or https://")
+	case len(a.URL) > maxURL:
 		return "", bad.Because("it must be a URL of at most %d bytes", maxURL)
 	case u.Scheme != "http" && u.Scheme != "https":
 		return "", bad.Because("it must start with http:// or https://")

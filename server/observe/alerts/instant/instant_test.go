@@ -54,7 +54,7 @@ func TestOtherQueriesAreRefused(t *testing.T) {
 
 func TestOnlyRulesAboutReplicasAndRequestsNeedTheMetricsStore(t *testing.T) {
 	need := []cluster.AlertName{"replicas-missing", "crash-loop", "out-of-memory", "error-rate", "slow-answers",
-		"router-connections", cluster.AlertNoMetrics}
+		"memory-high", "not-responding", "router-connections", cluster.AlertNoMetrics}
 	for _, r := range cluster.DefaultAlertRules() {
 		if needs := Parse(r.Query) == nil; needs != slices.Contains(need, r.Name) {
 			t.Errorf("%s needs the metrics store: %v", r.Name, needs)
