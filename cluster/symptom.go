@@ -15,6 +15,7 @@ type Symptom struct {
 	OutOfMemory       bool   `json:"out_of_memory,omitempty" doc:"One of its processes ran out of memory before it exited"`
 	Evicted           bool   `json:"evicted,omitempty" doc:"It was killed because its node ran out of memory"`
 	AboveRestart      bool   `json:"above_restart,omitempty" doc:"It uses more memory than its restart threshold"`
+	NotStarted        bool   `json:"not_started,omitempty" doc:"Its container could not be created or started"`
 	ClosedPort        int    `json:"closed_port,omitempty" doc:"The port on which it should listen, and does not"`
 	Listening         string `json:"listening,omitempty" doc:"The ports that it has opened instead, separated by spaces"`
 }

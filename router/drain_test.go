@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paas/cluster"
@@ -58,6 +59,7 @@ func TestTheStatusTellsStreamsFromRequests(t *testing.T) {
 			}
 			bodies = append(bodies, resp.Body)
 			time.Sleep(5 * time.Second)
+			synctest.Wait()
 		}
 		b.r.SetTable(tableOf(3, routeTo("a.localhost")))
 		for i, body := range bodies {
@@ -66,6 +68,7 @@ func TestTheStatusTellsStreamsFromRequests(t *testing.T) {
 			}
 			_ = body.Close()
 			time.Sleep(6 * time.Second)
+			synctest.Wait()
 		}
 	})
 }

@@ -190,7 +190,7 @@ func (r *replica) refused(c engine.Container, err error) happening {
 		}
 	}
 	r.outside = false
-	r.obs.Reason, r.obs.ExitCode, r.obs.OOM, r.obs.Symptom = reason, c.ExitCode, false, cluster.Symptom{}
+	r.obs.Reason, r.obs.ExitCode, r.obs.OOM, r.obs.Symptom = reason, c.ExitCode, false, cluster.Symptom{NotStarted: true}
 	return exited
 }
 

@@ -68,7 +68,7 @@ func OfDeployment(st *cluster.State, x *cluster.Deployment, log []string) (fixes
 // ranNoServer reports whether a command could not be executed, or ended without an error although it should keep running.
 func ranNoServer(f *cluster.Failure) bool {
 	crashed := f.Code == "rollout.crashed" || f.Code == "live.crashed"
-	return f.ExitCode == 126 || f.ExitCode == 127 || f.ExitCode == 0 && crashed
+	return f.ExitCode == 126 || f.ExitCode == 127 || f.ExitCode == 0 && crashed && !f.Symptom.NotStarted
 }
 
 // OfBuild returns the fixes of a build that has failed. failure may quote the output of its tools.

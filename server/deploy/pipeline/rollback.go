@@ -66,7 +66,9 @@ func (s *service) planRollback(
 	if f := change.Fix; f != nil && f.Settings.Except(old.Declared(f.Type)) != f.Settings {
 		p.Warnings = append(p.Warnings, diagnosis.SourceOverrides)
 	}
-	p.Kept = kept
+	if p.Kept = kept; !in.Again && app.Service == nil {
+		p.Warnings = append(p.Warnings, releaseplan.KeptSizes(old.Processes, next.Processes)...)
+	}
 	p.Changes = slices.DeleteFunc(p.Changes, func(c api.PlanChange) bool { return c.Subject == "env" && s.keepsValue(app, next, c.Text) })
 	if _, ran := releaseplan.ProcessesOf(st, app.Name, app.Current)[cluster.ProcessRelease]; ran && !in.Again {
 		p.Warnings = append(p.Warnings, api.WarningMigrationsStay)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"paas/builder"
 	"paas/cluster"
@@ -42,4 +43,14 @@ func UnusedRestart(t cluster.ProcessType, p cluster.Process) string {
 		return "the restart threshold is not below the memory limit of " + format.Memory(p.MemoryBytes)
 	}
 	return ""
+}
+
+// KeptSizes names the process types whose size a rollback does not restore, because it was set by command.
+func KeptSizes(old, next map[cluster.ProcessType]cluster.Process) (all []string) {
+	for _, t := range slices.Sorted(maps.Keys(old)) {
+		if p, exists := next[t]; exists && p.Manual != nil && p.Size() != old[t].Size() {
+			all = append(all, fmt.Sprintf("%s keeps the size that was set by command: %s", t, strings.Join(p.Size().DescribeSizes(), ", ")))
+		}
+	}
+	return all
 }

@@ -43,3 +43,12 @@ func TestOnlyANewAppWithoutASizeReservesLittle(t *testing.T) {
 		}
 	}
 }
+
+func TestARollbackNamesTheSizesThatItKeeps(t *testing.T) {
+	p := cluster.Process{MemoryBytes: 256 << 20}
+	got := KeptSizes(map[cluster.ProcessType]cluster.Process{"web": p, "worker": p},
+		map[cluster.ProcessType]cluster.Process{"web": p.With(cluster.ManualSettings{MemoryBytes: 1 << 30}), "worker": p})
+	if len(got) != 1 || got[0] != "web keeps the size that was set by command: memory 1024M" {
+		t.Errorf("got %q", got)
+	}
+}
