@@ -55,7 +55,7 @@ func TestAttackFromWithin(t *testing.T) {
 func rights(t *testing.T, what, text string) {
 	t.Helper()
 	contains(t, what, text, "CapEff: "+capabilitiesOfApps, "CapPrm: "+capabilitiesOfApps, "CapBnd: "+capabilitiesOfApps,
-		"NoNewPrivs: 1", "Seccomp: 2", "limit pids 1024", "limit memory ", "interfaces 2")
+		"NoNewPrivs: 1", "Seccomp: 2", "limit pids 2048", "limit memory ", "interfaces 2")
 	if strings.Contains(text, ": YES") {
 		t.Errorf("%s can do too much:\n%s", what, text)
 	}
@@ -134,7 +134,7 @@ func engineOptions(t *testing.T, h *host) {
 		if c.PidMode != "" || c.UTSMode != "" || c.UsernsMode != "" || c.IpcMode != "private" || c.NetworkMode == "host" {
 			t.Errorf("namespaces of the host's: %s", out)
 		}
-		if c.Memory <= 0 || c.MemorySwap != c.Memory || c.PidsLimit == nil || *c.PidsLimit != 1024 || !strings.Contains(out, `"CpuShares":`) {
+		if c.Memory <= 0 || c.MemorySwap != c.Memory || c.PidsLimit == nil || *c.PidsLimit != 2048 || !strings.Contains(out, `"CpuShares":`) {
 			t.Errorf("limits: %s", out)
 		}
 		if want := cpus*1_000_000_000 - 250_000_000; c.NanoCPUs != want {

@@ -39,9 +39,9 @@ func TestAppsThatWereNotWrittenForPaasGoLiveByClicking(t *testing.T) {
 	}
 
 	start("large", "Deploy", map[string]string{"package.json": manifest,
-		"server.js": "const cache = Buffer.alloc(400e6, 1);" + serve("cache.length", "process.env.PORT")})
-	click("Retry with 512 MiB")
-	serves("large", "400000000")
+		"server.js": "const cache = Buffer.alloc(700e6, 1);" + serve("cache.length", "process.env.PORT")})
+	click("Retry with 1.0 GiB")
+	serves("large", "700000000")
 
 	start("fixed", "Deploy", map[string]string{"package.json": manifest, "server.js": serve("'on 3000'", "3000")})
 	b.shows("paas uses port 3000", time.Minute)
