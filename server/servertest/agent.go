@@ -45,6 +45,7 @@ type StubAgent struct {
 	// telling is held from a look at the replicas until its report, so that an older state
 	// never follows a newer one.
 	telling sync.Mutex
+	router  cluster.RouterStatus // guarded by telling
 	// Purged are the apps and paths that its router was told to forget.
 	Purged []string
 	// Started has every assignment that it got. Replicas of the releases in Crashing, such as "blog v3", crash.
@@ -111,9 +112,25 @@ func (a *StubAgent) connect(ctx context.Context, s *server.Server) error {
 			_ = sess.Report(a.reconcile(d.Assignments.Assignments))
 		}
 		if d.Routes != nil {
-			_ = sess.ReportRouter(cluster.RouterStatus{Index: d.Routes.Index})
+			a.router.Index = d.Routes.Index
+			_ = sess.ReportRouter(a.router)
 		}
 	})
+}
+
+// SetRouterStatus reports status, with the index of the current routes. Like a real router, the agent repeats it
+// whenever the routes change, and in each new session.
+func (a *StubAgent) SetRouterStatus(status cluster.RouterStatus) {
+	a.telling.Lock()
+	defer a.telling.Unlock()
+	status.Index = a.router.Index
+	a.router = status
+	a.Mu.Lock()
+	sess := a.Session
+	a.Mu.Unlock()
+	if sess != nil {
+		_ = sess.ReportRouter(status) // if the session has ended, the next one reports it
+	}
 }
 
 // observed is all, or the given replicas.

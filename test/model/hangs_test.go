@@ -47,7 +47,7 @@ func (m *model) hang(app cluster.AppName, n int) error {
 }
 
 func (m *model) reportHung(ids ...cluster.AllocationID) {
-	_ = m.servers[0].Session().ReportRouter(cluster.RouterStatus{Index: m.state().Index(), Hung: ids})
+	m.servers[0].Agent.SetRouterStatus(cluster.RouterStatus{Hung: ids})
 }
 
 // restartHung replaces the containers that the agents have been told to, and returns their replicas.

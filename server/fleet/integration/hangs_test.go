@@ -24,7 +24,7 @@ func TestAHangShowsInTheStatusAndReachesTheNode(t *testing.T) {
 			status  api.AppStatus
 			restart string
 		}{{[]cluster.AllocationID{a.ID}, api.AppIsNotResponding, a.Observed.ContainerID}, {nil, api.AppIsHealthy, ""}} {
-			_ = h.Session().ReportRouter(cluster.RouterStatus{Index: h.Server.Store.State().Index(), Hung: tt.hung})
+			h.Agent.SetRouterStatus(cluster.RouterStatus{Hung: tt.hung})
 			time.Sleep(45 * time.Second)
 			synctest.Wait()
 			if info, err := h.Client.App(t.Context(), "blog"); err != nil || info.Status() != tt.status {

@@ -62,17 +62,10 @@ func TestSilentReplicasAreListed(t *testing.T) {
 			}
 			return list.Allocations[0]
 		}
-		id, index := listed().ID, h.Server.Store.State().Index()
-		report := func(silent map[cluster.AllocationID]time.Time) {
-			if err := h.Session().ReportRouter(cluster.RouterStatus{Index: index, Silent: silent}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		h.Await("the replica is listed as silent", func() bool {
-			report(map[cluster.AllocationID]time.Time{id: since, "a-other": since}) // the agent's own report may replace it
-			return listed().SilentSince.Equal(since)
-		})
-		report(nil)
+		silent := map[cluster.AllocationID]time.Time{listed().ID: since, "a-other": since}
+		h.Agent.SetRouterStatus(cluster.RouterStatus{Silent: silent})
+		h.Await("the replica is listed as silent", func() bool { return listed().SilentSince.Equal(since) })
+		h.Agent.SetRouterStatus(cluster.RouterStatus{})
 		h.Await("the replica is listed as before", func() bool { return listed().SilentSince.IsZero() })
 	})
 }
