@@ -98,5 +98,6 @@ func (s *tokenService) Whoami(ctx context.Context) (*rest.Actor, error) {
 }
 
 func (s *tokenService) Logout(ctx context.Context) error {
-	return s.revoke(ctx, rest.ActorFrom(ctx).Token)
+	_, err := s.Store.Propose(ctx, command.RevokeToken{By: s.By(ctx), ID: rest.ActorFrom(ctx).Token, Logout: true})
+	return err
 }

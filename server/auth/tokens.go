@@ -164,11 +164,7 @@ func (s *tokenService) RevokeToken(ctx context.Context, id cluster.TokenID) erro
 	if !mayManage(ctx, t) {
 		return cluster.NotFound("token", "you have no token %s", id).WithFix("list yours", "paas token list")
 	}
-	return s.revoke(ctx, id)
-}
-
-func (s *tokenService) revoke(ctx context.Context, id cluster.TokenID) error {
-	_, err := s.Store.Propose(ctx, command.RevokeToken{By: s.By(ctx), ID: id, Logout: id == rest.ActorFrom(ctx).Token})
+	_, err = s.Store.Propose(ctx, command.RevokeToken{By: s.By(ctx), ID: id})
 	return err
 }
 
@@ -207,7 +203,7 @@ func (s *tokenService) createFirstLogin(ctx context.Context) (string, error) {
 	}
 	for t := range st.Tokens() {
 		if t.Once && t.User == "" {
-			if err := s.revoke(ctx, t.ID); err != nil {
+			if _, err := s.Store.Propose(ctx, command.RevokeToken{By: s.By(ctx), ID: t.ID}); err != nil {
 				return "", err
 			}
 		}

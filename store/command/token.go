@@ -124,8 +124,8 @@ func (c ExchangeToken) apply(d *cluster.Draft) (Outcome, error) {
 type RevokeToken struct {
 	By
 	ID cluster.TokenID
-	// Logout means that the token revokes itself. What it has issued stays valid, or the first admin could not invite
-	// themselves, log out, and accept the invitation.
+	// Logout means that its user signs out, so it has not leaked. Its tasks continue. What it has issued stays valid, or
+	// the first admin could not invite themselves, log out, and accept the invitation.
 	Logout bool `cbor:",omitempty"`
 }
 
