@@ -39,7 +39,9 @@ func (t *Task) Needs(l TaskLock) bool { return slices.ContainsFunc(t.OwnDetails(
 func (s *State) ProjectLocks(name ProjectName) []TaskLock {
 	locks := []TaskLock{{Project: name}}
 	for _, app := range s.MembersInOrder(name) {
-		locks = append(locks, TaskLock{App: app.Identity(), Shared: true})
+		for _, l := range s.ReleaseLocks(app.Name) {
+			locks = appendNew(locks, l)
+		}
 	}
 	return locks
 }

@@ -21,10 +21,27 @@ func (m *Manager) operation() control.Operation {
 	return control.Operation{
 		Name:     "project",
 		Describe: func(s control.Step) string { return "apply project " + string(s.Project.Name) },
-		Locks:    func(st *cluster.State, s control.Step) []cluster.TaskLock { return st.ProjectLocks(s.Project.Name) },
+		Locks:    func(st *cluster.State, s control.Step) []cluster.TaskLock { return applyLocks(st, &s.Project.Project) },
 		Run:      m.applyInTask,
 		Cancel:   control.CancelWork,
 	}
+}
+
+// applyLocks also covers the apps that an apply adopts, and the databases outside the project that it links.
+func applyLocks(st *cluster.State, p *api.Project) []cluster.TaskLock {
+	locks := st.ProjectLocks(p.Name)
+	for _, s := range p.Services {
+		if s.Adopt {
+			locks = append(locks, st.ReleaseLocks(s.App)...)
+		}
+		for _, l := range s.Links {
+			inside := slices.ContainsFunc(p.Services, func(other api.ProjectService) bool { return other.Name == l.To })
+			if db := st.LookupApp(cluster.AppName(l.To)); !inside && db != nil && db.Service != nil {
+				locks = append(locks, cluster.TaskLock{App: db.Identity(), Shared: true})
+			}
+		}
+	}
+	return locks
 }
 
 // ApplyProject implements api.ProjectTaskService.

@@ -75,11 +75,16 @@ func checkExample(t *testing.T, servers int, stride uint64, e example, disturban
 		}
 	})
 	for _, d := range disturbances {
+		disturbed := false
 		for commits := min(stride/2, total); commits <= total && !t.Failed(); commits += stride {
 			servertest.RunInBubble(t, fmt.Sprintf("%s after %d", d, commits), func(t *testing.T) {
 				w := newWorld(t, servers)
 				w.check(w.run(e(w), d, commits), d, before, done)
+				disturbed = disturbed || w.disturbed.Load()
 			})
+		}
+		if stride == 1 && !disturbed && !t.Failed() {
+			t.Errorf("no %s has happened", d)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -255,6 +256,42 @@ func TestCancellingAnApplyStopsItsMigration(t *testing.T) {
 		if h.WantTask(id, cluster.TaskCancelled); h.Agent.Running("shop-migrate") != 0 {
 			t.Error("the migration still runs")
 		}
+	})
+}
+
+func TestAnInterruptedApplyKeepsItsDatabaseLockedDuringAReleaseCommand(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHostWithDatabases(t)
+		h.Must(servertest.ErrorOf(h.Client.CreateService(t.Context(), api.CreateService{Name: "outside", Kind: "valkey", Plan: "tiny"}, nil)))
+		restore := cluster.TaskLock{App: h.Server.Store.State().IdentityOf("outside")}
+		step := api.TaskStep{Project: &api.TaskProject{Project: h.Translate(`services:
+  web: {image: x, x-paas: {release: [hang], links: {outside: CACHE_URL}}}`)}}
+		id := h.StartTask(h.Client, step)
+		h.Await("the release command runs", func() bool {
+			x := h.Server.Store.State().ActiveDeployment("shop-web")
+			return x != nil && !x.CommandAt.IsZero()
+		})
+		h.Must(h.Client.InterruptTask(t.Context(), id))
+		servertest.PassTime(5 * time.Second)
+		st := h.Server.Store.State()
+		if task, err := st.Task(id); err != nil || task.State != cluster.TaskRunning || !task.Needs(restore) {
+			t.Fatalf("the database is no longer locked: %+v, %v", task, err)
+		}
+		if !slices.ContainsFunc(st.ProjectLocks("shop"), restore.Conflicts) {
+			t.Error("a promotion of the project would not lock the database")
+		}
+		h.WantTask(id, cluster.TaskCancelled)
+	})
+}
+
+func TestATokenThatRevokesItselfStopsItsTask(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		token, err := h.Client.CreateToken(t.Context(), api.CreateToken{Name: "leaked", Scope: cluster.ScopeAdmin})
+		h.Must(err)
+		id := h.StartTask(h.As(token.Text), gatedProject(h))
+		h.Must(h.As(token.Text).RevokeToken(t.Context(), token.Token.ID))
+		wantFailure(h, id, 0, "revoked")
 	})
 }
 

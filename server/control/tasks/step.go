@@ -88,7 +88,7 @@ func (s *step) run(term context.Context) (*api.DeployResult, error) {
 		}
 	}
 	if err == control.ErrTaskCancelled || err != nil && s.denied {
-		s.awaitRuns(term)
+		s.awaitMigrations(term)
 	}
 	if cleanUp := s.operation().CleanUp; err != nil && cleanUp != nil {
 		s.undo(term, func(ctx context.Context, a *control.Attempt) error { return cleanUp(ctx, a, err) })
@@ -96,18 +96,26 @@ func (s *step) run(term context.Context) (*api.DeployResult, error) {
 	return res, err
 }
 
-// awaitRuns keeps the task's locks until the runs of a stopped step have ended, because they may write to its data.
-func (s *step) awaitRuns(term context.Context) {
+// awaitMigrations keeps the task's locks until the runs and release commands of a stopped step have ended, because they
+// may write to its data.
+func (s *step) awaitMigrations(term context.Context) {
 	ctx, cancel := context.WithTimeout(term, finishTime)
 	defer cancel()
 	_ = s.Until(ctx, func(st *cluster.State) (bool, error) { // the task ends in either case
 		if s.requestIn(st) > s.handled {
 			s.cancel(term)
 		}
-		return !slices.ContainsFunc(s.newAttempt().Results().Runs, func(id cluster.AllocationID) bool {
-			run, gone := st.Allocation(id)
-			return gone == nil && run.Live()
-		}), nil
+		return !migrates(st, s.newAttempt().Results()), nil
+	})
+}
+
+func migrates(st *cluster.State, r cluster.StepResults) bool {
+	return slices.ContainsFunc(r.Runs, func(id cluster.AllocationID) bool {
+		run, gone := st.Allocation(id)
+		return gone == nil && run.Live()
+	}) || slices.ContainsFunc(r.Deployments, func(id cluster.DeploymentID) bool {
+		x, gone := st.Deployment(id)
+		return gone == nil && x.State == cluster.DeploymentReleasing
 	})
 }
 
