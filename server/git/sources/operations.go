@@ -3,6 +3,7 @@ package sources
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -87,7 +88,7 @@ func notDeployed(app *cluster.App) error {
 }
 
 // cancelSource cancels the build or the rollout of the first commit. It waits for those, because the source starts them
-// without the task.
+// without the task. If that takes too long, the step has to finish, because the source still deploys the commit.
 func (m *Manager) cancelSource(ctx context.Context, a *control.Attempt) (result control.Cancellation, err error) {
 	err = m.Until(ctx, func(st *cluster.State) (_ bool, err error) {
 		released := slices.ContainsFunc(a.Deployments(), func(res api.DeployResult) bool { return res.Deployment != "" })
@@ -95,5 +96,8 @@ func (m *Manager) cancelSource(ctx context.Context, a *control.Attempt) (result 
 		app := st.LookupApp(a.App)
 		return released || app == nil || notDeployed(app) != nil || app.Source.Paused, err
 	})
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return control.MustFinish, nil
+	}
 	return result, err
 }
