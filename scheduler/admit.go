@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -22,6 +23,8 @@ type Need struct {
 	// Headroom is set for a copy of a database that must not fill the disk. It needs a margin, and cannot count on
 	// compression. Other data is refused only if it cannot fit, because a restore may be the only way to get it back.
 	Headroom bool
+	// Expendable is set for data that is deleted if its disk reaches cluster.SpaceFull, so it must fit below that level.
+	Expendable bool
 	// On is the only node that counts, and Avoid is a last resort. Both may be "".
 	On, Avoid cluster.NodeID
 	// Replaces is an app whose containers stop first, or "".
@@ -100,6 +103,7 @@ func newAdmission(s *cluster.State, spaces Spaces, needs []Need) *admission {
 			reported = spaces(a.hosts[i].node.ID)
 		}
 		a.hosts[i].freeDisk = cluster.FreeForVolumes(reported)
+		a.hosts[i].belowFull = belowFull(reported)
 		a.untilFull = append(a.untilFull, a.hosts[i].freeDisk)
 		for _, space := range reported {
 			a.untilFull[i] = min(a.untilFull[i], space.BytesUntilFull())
@@ -110,6 +114,9 @@ func newAdmission(s *cluster.State, spaces Spaces, needs []Need) *admission {
 	for _, n := range needs {
 		d := a.demandOfProcess(*cmp.Or(n.Process, &cluster.Process{}), n.Arch)
 		d.variants, d.diskBytes, d.compressible = n.Variants, n.spaceBytes(), !n.Headroom
+		if n.Expendable {
+			d.expendableBytes = n.DiskBytes
+		}
 		a.demands = append(a.demands, d)
 		if !stopped[n.Replaces] {
 			stopped[n.Replaces] = true
@@ -117,6 +124,18 @@ func newAdmission(s *cluster.State, spaces Spaces, needs []Need) *admission {
 		}
 	}
 	return a
+}
+
+// belowFull returns how much data a node can take without reaching cluster.SpaceFull. Which of its file systems gets
+// the data is unknown, so the roomiest one counts.
+func belowFull(reported []cluster.Space) (bytes int64) {
+	if len(reported) == 0 {
+		return math.MaxInt64
+	}
+	for _, space := range reported {
+		bytes = max(bytes, space.BytesUntilFull())
+	}
+	return bytes
 }
 
 func (w *world) releaseApp(app cluster.AppName) {
@@ -146,6 +165,7 @@ func (a *admission) place(order []int, compare func(n Need, a, b int) int) ([]cl
 		}
 		a.reserve(best, d)
 		a.hosts[best].freeDisk -= d.diskBytes
+		a.hosts[best].belowFull -= n.DiskBytes
 		a.untilFull[best] -= growthFactor * d.diskBytes
 		nodes[at] = a.hosts[best].node.ID
 	}
@@ -176,7 +196,7 @@ func (a *admission) shortage(n Need, d demand) *Shortage {
 	} else if n.For != "" {
 		s.Reason = n.For + " does not fit: " + s.Reason
 	}
-	d.diskBytes = 0
+	d.diskBytes, d.expendableBytes = 0, 0
 	s.Disk = slices.ContainsFunc(hosts, func(h host) bool { return n.fits(&h, d) })
 	return s
 }

@@ -42,10 +42,14 @@ var filters = []filter{
 }
 
 func admitsData(h *host, d demand) bool {
-	return d.diskBytes == 0 || d.diskBytes <= h.freeDisk || d.compressible && h.compresses
+	return (d.diskBytes == 0 || d.diskBytes <= h.freeDisk || d.compressible && h.compresses) &&
+		(d.expendableBytes == 0 || d.expendableBytes <= h.belowFull)
 }
 
 func explainData(h *host, d demand) string {
+	if d.diskBytes <= h.freeDisk {
+		return fmt.Sprintf("would have a full disk with %s more", format.Bytes(d.expendableBytes))
+	}
 	return fmt.Sprintf("lacks %s of disk space", format.Bytes(d.diskBytes-h.freeDisk))
 }
 

@@ -33,6 +33,7 @@ type host struct {
 	unreserved int64     // the memory in reserved that replicas use above their reservations
 	worked     time.Time // when a replica last became healthy there
 	freeDisk   int64     // in bytes; only Admit sets it
+	belowFull  int64     // likewise; the part of freeDisk before cluster.SpaceFull
 	// compresses is set if the disk may hold more than freeDisk.
 	compresses bool
 }
@@ -49,6 +50,8 @@ type demand struct {
 	level      int   // the lowest feature level of a node, for runs
 	options    int   // likewise, for container options and files
 	diskBytes  int64 // for new data; only Admit sets it
+	// expendableBytes is the part of diskBytes that must fit into host.belowFull.
+	expendableBytes int64
 	// compressible lets diskBytes exceed the free space of a host that compresses.
 	compressible bool
 }

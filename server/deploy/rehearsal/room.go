@@ -3,10 +3,8 @@ package rehearsal
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"paas/cluster"
-	"paas/cluster/format"
 	"paas/scheduler"
 	"paas/server/control"
 	"paas/server/deploy/releaseplan"
@@ -28,23 +26,14 @@ func (r *run) placeCopies(ctx context.Context) error {
 		if size, err := r.config.Databases.SizeOf(ctx, c.Of); err != nil {
 			r.report.Warn(fmt.Sprintf("the size of %s is unknown, so its copy may not fit on the disk", c.Of))
 		} else if !c.Service.Cache {
-			need.DiskBytes, need.Headroom = size, true
+			need.DiskBytes, need.Headroom, need.Expendable = size, true, true // see checkDisks
 		}
 		copies, needs = append(copies, &c.Copy), append(needs, need)
 	}
 	if err := r.config.Copies.Place("the rehearsal", copies, append(needs, r.replicaNeed())); err != nil {
 		return err
 	}
-	noRoom, total := cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "there is no room for the rehearsal"), map[cluster.NodeID]int64{}
-	for i, c := range copies { // checkDisks would stop such a rehearsal, but only after it has paused the node's builds
-		total[c.Node] += needs[i].DiskBytes
-		fits := func(s cluster.Space) bool { return s.Level == cluster.SpaceFull || total[c.Node] <= s.BytesUntilFull() }
-		if spaces := r.config.Spaces(c.Node); len(spaces) > 0 && !slices.ContainsFunc(spaces, fits) {
-			return noRoom.Because("%s of data would fill the disk of %s", format.Bytes(total[c.Node]), control.NodeName(r.State, c.Node)).
-				WithHint(cluster.FreeSpaceAdvice)
-		}
-	}
-	return r.checkDisks(noRoom)
+	return r.checkDisks(cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "there is no room for the rehearsal"))
 }
 
 // replicaNeed returns the need of the largest of the migration and the replicas, which run one after the other.

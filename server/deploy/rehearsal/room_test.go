@@ -26,10 +26,10 @@ func TestARehearsalMustNotFillTheDisk(t *testing.T) {
 		controltest.Propose(t, p, command.RegisterNode{By: control.Platform(), Node: cluster.Node{ID: controltest.NodeID, Name: "a", Zone: "a", Apps: true,
 			MemoryBytes: 1 << 30, CPUMilli: 1000, State: cluster.NodeUp}})
 		for want, space := range map[string]cluster.Space{
-			"<nil>":               {TotalBytes: 100 << 30, FreeBytes: 20 << 30},
-			"would fill the disk": {TotalBytes: 100 << 30, FreeBytes: 18 << 30},
-			"of disk space":       {TotalBytes: 11 << 30, FreeBytes: 10 << 30, VolumesCompress: true},
-			"95% full":            {TotalBytes: 1000 << 30, FreeBytes: 50 << 30, Level: cluster.SpaceFull},
+			"<nil>":                  {TotalBytes: 100 << 30, FreeBytes: 20 << 30},
+			"would have a full disk": {TotalBytes: 100 << 30, FreeBytes: 18 << 30},
+			"of disk space":          {TotalBytes: 11 << 30, FreeBytes: 10 << 30, VolumesCompress: true},
+			"95% full":               {TotalBytes: 100 << 30, FreeBytes: 50 << 30, TotalFiles: 100, FreeFiles: 5, Level: cluster.SpaceFull},
 		} {
 			spaces := func(cluster.NodeID) []cluster.Space { return []cluster.Space{space} }
 			db := databaseCopy{Copy: tempcopy.Copy{Of: "db", Service: &cluster.Service{Kind: "postgres"}, Data: tempcopy.Backup}}
