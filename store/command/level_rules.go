@@ -145,11 +145,12 @@ var levelRules = []levelRule{
 	needs(cluster.LevelOrigins, func(c BeginDataRollback) bool {
 		return len(c.Runs) > 0 || slices.ContainsFunc(c.Points, func(p cluster.DataPoint) bool { return p.Files != "" })
 	}),
-	needs(cluster.LevelOrigins, func(c ChangeConfig) bool { return hasLinkReferences(c.Set) }),
+	needs(cluster.LevelOrigins, func(c ChangeConfig) bool { return hasLinkReferences(c.Set) || len(c.Claim) > 0 }),
 	needs(cluster.LevelOrigins, func(c ConfigureChild) bool { return hasLinkReferences(c.Set) }),
 	needs(cluster.LevelOrigins, func(c CreateRelease) bool {
 		return hasLinkReferences(c.SetConfig) || c.RestorePoint != nil || c.Declaration != nil && c.Declaration.OmitPort
 	}),
+	needs(cluster.LevelOrigins, func(c JoinProject) bool { return c.Member.Declared }),
 	needs(cluster.LevelOrigins, func(c LinkApp) bool {
 		return len(c.Followers) > 0 || c.URL.Links != nil || hasLinkReferences(c.Databases)
 	}),
@@ -186,7 +187,14 @@ var levelRules = []levelRule{
 	omitsBelow(cluster.LevelInheritPatterns, func(c *ChangeProjectConfig) { c.Inherited = nil }),
 	omitsBelow(cluster.LevelOrigins, func(c *CreateJoin) { c.Join.Issuer = cluster.Issuer{} }),
 	omitsBelow(cluster.LevelOrigins, func(c *CreateToken) { c.Token.Issuer = cluster.Issuer{} }),
+	omitsBelow(cluster.LevelOrigins, func(c *RecordSource) {
+		if c.Applied != nil {
+			c.Applied = new(*c.Applied)
+			c.Applied.Services = nil
+		}
+	}),
 	omitsBelow(cluster.LevelOrigins, func(c *RevokeToken) { c.Logout = false }),
+	omitsBelow(cluster.LevelOrigins, func(c *SetTraffic) { c.Claim = nil }),
 	omitsBelow(cluster.LevelSizes, func(c *Observe) {
 		c.Observations = slices.Clone(c.Observations)
 		for i := range c.Observations {

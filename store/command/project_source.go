@@ -36,8 +36,7 @@ type AppliedCommit struct {
 	Uses     []string `cbor:",omitempty"`
 	// Approval is set if the commit is held.
 	Approval *cluster.Approval `cbor:",omitempty"`
-	// Services has the services that match the files, also if the commit is held or has failed. It needs
-	// cluster.LevelOrigins.
+	// Services has the services that match the files, also if the commit is held or has failed.
 	Services map[string]cluster.AppliedService `cbor:",omitempty"`
 }
 

@@ -17,7 +17,7 @@ type SetTraffic struct {
 	// that the other change is not lost. If nil, any rules are replaced.
 	Expected *cluster.TrafficRules `cbor:"Instead,omitempty"`
 	// Claim has the allowlist, the denied entries, the sign-in and the LogAddress that the user has named. They become the
-	// command's even if the file has set the same. It needs cluster.LevelOrigins.
+	// command's even if the file has set the same.
 	Claim *cluster.TrafficRules `cbor:",omitempty"`
 }
 

@@ -37,9 +37,7 @@ func (m *Manager) ApplyCommit(ctx context.Context, name cluster.ProjectName, com
 	if out.Revision, out.Uses = c.revision, slices.Sorted(maps.Keys(c.uses)); err != nil {
 		return out, err
 	}
-	if m.Store.State().Settings().FeatureLevel >= cluster.LevelOrigins {
-		out.Services = c.applied
-	}
+	out.Services = c.applied
 	return out, retryStale(func() error {
 		plan, reasons, err := c.judge(ctx)
 		if err != nil {
