@@ -12,7 +12,7 @@ type Hang struct {
 	Container   string    `json:"container,omitempty" doc:"The container that does not respond; empty once the hang is over"`
 	Since       time.Time `json:"since,omitzero" doc:"When a router reported it"`
 	Restart     bool      `json:"restart,omitempty" doc:"Its node has been told to replace the container"`
-	Database    AppName   `json:"database,omitempty" doc:"A linked database that is down, so that a restart would not help"`
+	Database    AppName   `json:"database,omitempty" doc:"A linked database or app that is down, so that a restart would not help"`
 	RestartAt   time.Time `json:"restart_at,omitzero" doc:"When it will be restarted; absent if no restart is planned"`
 	Restarts    int       `json:"restarts,omitempty" doc:"Restarts for a series of hangs"`
 	RestartedAt time.Time `json:"restarted_at,omitzero" doc:"The time of the last of them"`
@@ -41,7 +41,7 @@ func (a *Allocation) ContainerToRestart() string {
 func (h *Hang) Outlook(now time.Time) string {
 	switch {
 	case h.Database != "":
-		return fmt.Sprintf("paas does not restart it while its database %s is down", h.Database)
+		return fmt.Sprintf("paas does not restart it while %s, on which it depends, is down", h.Database)
 	case h.RestartAt.IsZero():
 		return "paas does not restart it, because its health check is off or its node needs an upgrade"
 	case h.Restart || !h.RestartAt.After(now):

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -47,10 +48,10 @@ func (b *bubble) serveRaw(t *testing.T, workers int, app rawApp) {
 
 const rawHead = "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n"
 
-// taking returns an app that takes d for all targets but one.
-func taking(d time.Duration, but string) rawApp {
+// taking returns an app that takes d for all but some targets.
+func taking(d time.Duration, but ...string) rawApp {
 	return func(c net.Conn, r *http.Request, sleep func(time.Duration)) {
-		if r.RequestURI != but {
+		if !slices.Contains(but, r.RequestURI) {
 			sleep(d)
 		}
 		_, _ = io.WriteString(c, rawHead)
@@ -67,14 +68,16 @@ func TestOnlyAReplicaWithoutSignsOfLifeIsHung(t *testing.T) {
 	for name, tt := range map[string]struct {
 		workers int
 		app     rawApp
-		hung    bool
+		hungAt  int // in seconds; 0 is never
 	}{
-		"frozen":                      {100, taking(time.Hour, ""), true},
-		"slow":                        {100, taking(25*time.Second, ""), false},
-		"slow with a growing queue":   {1, taking(25*time.Second, ""), false},
-		"long polling":                {100, taking(time.Hour, "*"), false},
-		"ignores unknown paths":       {100, taking(time.Hour, "/"), false},
-		"one worker sends a download": {1, download, false},
+		"frozen":                      {100, taking(time.Hour), 30},
+		"frozen behind a live server": {100, taking(time.Hour, "*"), 39},
+		"slow":                        {100, taking(25 * time.Second), 0},
+		"slow behind a fast server":   {100, taking(25*time.Second, "*"), 0},
+		"slow with a growing queue":   {1, taking(25 * time.Second), 0},
+		"long polling":                {100, taking(time.Hour, "*", "/"), 0},
+		"ignores unknown paths":       {100, taking(time.Hour, "/"), 0},
+		"one worker sends a download": {1, download, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			amongFrozen(t, func(t *testing.T, b *bubble) {
@@ -88,7 +91,8 @@ func TestOnlyAReplicaWithoutSignsOfLifeIsHung(t *testing.T) {
 					}
 					time.Sleep(time.Second)
 					synctest.Wait()
-					if hung := len(b.r.Status().Hung) > 0; hung && (!tt.hung || second < 30) || !hung && tt.hung && second > 35 {
+					hung := len(b.r.Status().Hung) > 0
+					if hung && (tt.hungAt == 0 || second < tt.hungAt) || !hung && tt.hungAt > 0 && second > tt.hungAt+5 {
 						t.Errorf("after %d s, hung is %t", second, hung)
 						return
 					}
@@ -96,6 +100,23 @@ func TestOnlyAReplicaWithoutSignsOfLifeIsHung(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAReplicaThatOnlyRespondsToPingsRecoversWithItsApp(t *testing.T) {
+	amongFrozen(t, func(t *testing.T, b *bubble) {
+		thaw := time.Now().Add(time.Minute)
+		b.serveRaw(t, 100, func(c net.Conn, r *http.Request, sleep func(time.Duration)) {
+			taking(time.Until(thaw), "*")(c, r, sleep)
+		})
+		_, _ = fetchAll(b.client(t, "h2"), "https://a.localhost/page") // it times out
+		for _, want := range []int{1, 0, 0, 0} {
+			time.Sleep(20 * time.Second)
+			synctest.Wait()
+			if s := b.r.Status(); len(s.Hung) != want || len(s.Silent) != want {
+				t.Fatalf("%s before the thaw: %+v", time.Until(thaw), s)
+			}
+		}
+	})
 }
 
 func fetchAll(c *http.Client, url string) ([]byte, error) {

@@ -27,7 +27,7 @@ type HangFacts struct {
 	Check cluster.CheckKind
 	// NodeLevel is the feature level of its node.
 	NodeLevel int
-	// Database is a linked database that is down, or "".
+	// Database is a linked database or app that is down, or "".
 	Database cluster.AppName
 }
 

@@ -16,6 +16,8 @@ const (
 	pingInterval = 30 * time.Second
 	// lateTime limits the wait for the response to a ping or to an abandoned request.
 	lateTime = 30 * time.Minute
+	// probeTime is how long a replica that responds to pings, but to nothing else, may take for "/".
+	probeTime = 10 * time.Second
 	// maxAbandoned limits the connections that wait for such a request, for each replica.
 	maxAbandoned = 128
 )
@@ -23,7 +25,10 @@ const (
 // hang tells a replica that does nothing from a silent one that is only busy. Ejection is cheap to undo, but a restart
 // is not, so any sign of life counts here: a response that comes too late for its client, or the bytes of a transfer.
 type hang struct {
-	activeAt  atomic.Int64 // Unix nanoseconds of the last transfer while it was mute
+	// owedSince is the first silence.since that a response to "OPTIONS *" has ended, until any other response; else 0.
+	// Go's net/http, nginx and Apache send that response even if the app behind them is deadlocked.
+	owedSince atomic.Int64
+	activeAt  atomic.Int64 // Unix nanoseconds of the last transfer while it was mute or owed a response
 	hungSince atomic.Int64 // the silence.since that was found to be a hang; 0 if none
 	openPings atomic.Int32
 	abandoned atomic.Int32 // open connections
@@ -32,6 +37,7 @@ type hang struct {
 	// Guarded by silence.pinging.
 	pingedAt    time.Time
 	probedSince int64 // the silence.since during which "/" was requested
+	stuckSince  int64 // the owedSince during which "/" got no response
 }
 
 // Hung reports whether u, which is Silent, has shown no sign of life for longer than a request may take.
@@ -41,9 +47,15 @@ func (u *Replica) Hung() bool {
 }
 
 func (u *Replica) overdue(now time.Time) bool {
-	since := u.since.Load()
-	return since != 0 && u.mute.Load() &&
-		now.UnixNano()-max(since, u.activeAt.Load()) >= max(int64(cluster.DefaultTimeout), u.timeout.Load())
+	return u.mute.Load() && u.quietSince(u.since.Load(), now)
+}
+
+// owes reports whether u has responded only to pings for longer than a request may take.
+func (u *Replica) owes(now time.Time) bool { return u.quietSince(u.owedSince.Load(), now) }
+
+// quietSince reports whether a request may not take as long as from since, or from a later transfer, until now.
+func (u *Replica) quietSince(since int64, now time.Time) bool {
+	return since != 0 && now.UnixNano()-max(since, u.activeAt.Load()) >= max(int64(cluster.DefaultTimeout), u.timeout.Load())
 }
 
 // nextPing returns the target of the ping to send now, or "". Some apps never respond to a request that they do not know,
@@ -53,11 +65,24 @@ func (u *Replica) nextPing(now time.Time) string {
 	case u.overdue(now) && u.probedSince != since:
 		u.pingedAt, u.probedSince = now, since
 		return "/"
-	case u.openPings.Load() == 0 || now.Sub(u.pingedAt) >= pingInterval:
-		u.pingedAt = now
-		return "*"
+	case u.openPings.Load() > 0 && now.Sub(u.pingedAt) < pingInterval:
+		return ""
 	}
-	return ""
+	if u.pingedAt = now; u.stuckSince != 0 && u.stuckSince == u.owedSince.Load() {
+		return "/"
+	}
+	return "*"
+}
+
+// probe asks a replica that owes a response for "/", and ejects it if that gets none either.
+func (s *Set) probe(ctx context.Context, u *Replica, open *sync.WaitGroup) {
+	owed := u.owedSince.Load()
+	u.pingedAt = time.Now()
+	if !s.awaitPing(ctx, u, "/", probeTime, open) && u.owedSince.Load() == owed && u.owes(time.Now()) {
+		u.since.Store(owed)
+		u.probedSince, u.stuckSince = owed, owed
+		s.ejectSilent(u)
+	}
 }
 
 // judgeHang updates Hung after a ping.
@@ -92,7 +117,7 @@ func (u *Replica) endWaits() {
 // NoteTransfer records that the replica sends or receives a body. A single worker responds to nothing else meanwhile.
 // u may be nil.
 func (u *Replica) NoteTransfer() {
-	if u != nil && u.mute.Load() {
+	if u != nil && (u.mute.Load() || u.owedSince.Load() != 0) {
 		u.activeAt.Store(time.Now().UnixNano())
 	}
 }

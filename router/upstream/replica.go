@@ -101,6 +101,13 @@ func (u *Replica) revive() { u.held.And(^retiredBit) }
 
 // markAlive records a sign of life; see silence.
 func (u *Replica) markAlive() {
+	if u.owedSince.Load() != 0 {
+		u.owedSince.Store(0)
+	}
+	u.endSilence()
+}
+
+func (u *Replica) endSilence() {
 	if u.silence.heard() {
 		u.changed()
 	}

@@ -76,7 +76,11 @@ func (s *Set) listen(ctx context.Context) error {
 			for _, u := range s.suspects(now) {
 				pings.Go(func() {
 					defer u.pinging.Store(false)
-					s.ping(ctx, u, &pings)
+					if u.owes(now) && !u.mute.Load() {
+						s.probe(ctx, u, &pings)
+					} else {
+						s.ping(ctx, u, &pings)
+					}
 					u.judgeHang(time.Now())
 				})
 			}
@@ -94,7 +98,8 @@ func (s *Set) suspects(now time.Time) (out []*Replica) {
 		if u.host != nil && u.host.out.Load() {
 			continue // nothing there answers
 		}
-		if u.held.Load()&retiredBit == 0 && u.suspicious(now, s.config.SilenceTimeout) && u.pinging.CompareAndSwap(false, true) {
+		suspicious := u.suspicious(now, s.config.SilenceTimeout) || u.owes(now)
+		if u.held.Load()&retiredBit == 0 && suspicious && u.pinging.CompareAndSwap(false, true) {
 			out = append(out, u)
 		}
 	}
@@ -107,30 +112,44 @@ func (s *Set) suspects(now time.Time) (out []*Replica) {
 // An unanswered ping stays open, and the next one is sent only after pingInterval. More would lengthen the queue of a busy
 // worker.
 func (s *Set) ping(ctx context.Context, u *Replica, open *sync.WaitGroup) {
-	var ended chan struct{}
 	since := u.since.Load()
-	if target := u.nextPing(time.Now()); target != "" {
-		ended = make(chan struct{})
+	if !s.awaitPing(ctx, u, u.nextPing(time.Now()), s.config.SilenceTimeout, open) && u.since.Load() == since {
+		s.ejectSilent(u)
+	}
+}
+
+// awaitPing sends a ping unless target is "", and waits for up to d. It returns false if that time has passed.
+func (s *Set) awaitPing(ctx context.Context, u *Replica, target string, d time.Duration, open *sync.WaitGroup) bool {
+	ended := make(chan struct{})
+	if target != "" {
 		u.openPings.Add(1)
 		open.Go(func() {
 			defer u.openPings.Add(-1)
 			ctx, cancel := u.whileListed(ctx)
 			defer cancel()
-			if err := s.pingOnce(ctx, u, target); ctx.Err() == nil && !timedOut(err) {
+			switch err := s.pingOnce(ctx, u, target); {
+			case ctx.Err() != nil || timedOut(err):
+				return
+			case err == nil && target == "*":
+				u.owedSince.CompareAndSwap(0, u.since.Load())
+				u.endSilence()
+			default:
 				u.markAlive() // refused or broken is an answer: it counts elsewhere
-				close(ended)
 			}
+			close(ended)
 		})
 	}
 	select {
 	case <-ended:
-		return
 	case <-ctx.Done():
-		return
-	case <-time.After(s.config.SilenceTimeout):
+	case <-time.After(d):
+		return false
 	}
+	return true
+}
+
+func (s *Set) ejectSilent(u *Replica) {
 	switch {
-	case u.since.Load() != since: // it has responded to something else
 	case u.host != nil && u.host.out.Load(): // the host was lost during the ping, which says nothing about the replica
 	case !u.mute.Swap(true):
 		s.noteSilent(u)

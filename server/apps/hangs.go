@@ -89,12 +89,29 @@ func (m *Manager) hangFacts(st *cluster.State, a *cluster.Allocation) (f schedul
 	}
 	f = scheduler.HangFacts{Reported: true, Check: process.Check.Kind, NodeLevel: node.FeatureLevel}
 	for _, l := range app.Links {
-		if db := st.LookupApp(l.To); db != nil && db.Service != nil {
-			primary := st.Member(db.Name, db.Service.Process())
-			if primary == nil || primary.Observed.State != cluster.AllocationHealthy || m.config.Databases.WriteError(st, db) != "" {
-				f.Database = db.Name
-			}
+		if to := st.LookupApp(l.To); to != nil && m.isDown(st, to) && dependsOn(app, l, to) {
+			f.Database = to.Name
 		}
 	}
 	return f
+}
+
+// dependsOn tells the links that an app needs from those that only put the services of a project on one network.
+func dependsOn(app *cluster.App, l cluster.Link, to *cluster.App) bool {
+	return to.Service != nil || l.Variable != "" || !app.SameProject(to) || slices.Contains(app.Project.DependsOn, to.Project.Service)
+}
+
+// isDown reports whether a database accepts no writes, or another app has replicas of which none is healthy.
+func (m *Manager) isDown(st *cluster.State, app *cluster.App) (down bool) {
+	if app.Service != nil {
+		primary := st.Member(app.Name, app.Service.Process())
+		return primary == nil || primary.Observed.State != cluster.AllocationHealthy || m.config.Databases.WriteError(st, app) != ""
+	}
+	for a := range st.ReplicasOf(app.Name) {
+		if a.Observed.State == cluster.AllocationHealthy && !st.NodeLost(a.Node) {
+			return false
+		}
+		down = down || a.Desired == cluster.DesiredRun && !a.Completed()
+	}
+	return down || len(app.Stopped) > 0
 }

@@ -61,3 +61,22 @@ func TestAStopWithOpenRequestsIsAnEvent(t *testing.T) {
 		}
 	})
 }
+
+func TestAHungServiceIsNotRestartedWhileItsDependencyIsDown(t *testing.T) {
+	for stopped, want := range map[cluster.AppName]cluster.AppName{"shop-db": "shop-db", "shop-worker": ""} {
+		servertest.RunInBubble(t, string(stopped), func(t *testing.T) {
+			h := servertest.NewHost(t)
+			h.Apply(`services: {web: {image: x, ports: ["80"], depends_on: [db]}, db: {image: x, expose: ["5432"]},
+  worker: {image: x, expose: ["9000"]}}`)
+			h.Must(servertest.ErrorOf(h.Client.Stop(t.Context(), stopped, api.Stop{})))
+			id := h.Server.Store.State().Member("shop-web", cluster.ProcessWeb).ID
+			h.Agent.SetRouterStatus(cluster.RouterStatus{Hung: []cluster.AllocationID{id}})
+			time.Sleep(45 * time.Second)
+			synctest.Wait()
+			a, err := h.Server.Store.State().Allocation(id)
+			if h.Must(err); !a.Hung() || a.Hang.Database != want || a.Hang.Restart != (want == "") {
+				t.Errorf("the hang is %+v", a.Hang)
+			}
+		})
+	}
+}
