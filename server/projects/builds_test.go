@@ -1,6 +1,7 @@
 package projects_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -111,6 +112,26 @@ func TestARevertedFailureNoLongerAffectsTheStatus(t *testing.T) {
 			alerts, diagnosed := h.Server.Store.State().OpenFailures(app.Name).Any(), d.Build != "" || d.Deployment != ""
 			if app.Status() != step.want || app.Current != 1 || alerts != (failure != nil) || diagnosed != alerts {
 				t.Errorf("step %d: %s is %s after %v, with alert %t and %+v", i, app.Current, app.Status(), failure, alerts, d)
+			}
+		}
+	})
+}
+
+func TestTurningAssetsOffBuildsTheSameSourceAgain(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		for i, step := range []struct {
+			assets string
+			builds int
+		}{{"public", 1}, {"none", 2}, {"none", 2}} {
+			dir := fixture.Dir(t, map[string]string{"web/Dockerfile": "FROM base", "web/Procfile": "web: ok",
+				"compose.yaml": `{name: shop, services: {web: {ports: ["80"], build: web, x-paas: {assets: ` + step.assets + `}}}}`})
+			file, err := compose.Load(t.Context(), compose.Options{Dir: dir, Lookup: func(string) (string, bool) { return "", false }})
+			h.Must(err)
+			plan, _ := h.Plan(file.Project)
+			h.Must(servertest.ErrorOf(project.Apply(t.Context(), h.Client, file, plan, func(string) func(api.Progress) { return nil })))
+			if got := len(slices.Collect(h.Server.Store.State().Builds("shop-web"))); got != step.builds {
+				t.Errorf("step %d: %d builds, want %d", i, got, step.builds)
 			}
 		}
 	})

@@ -188,6 +188,9 @@ func (p *pass) compareImage(s *service, u *update) error {
 		s.record(op, "image", "%s", strings.TrimPrefix(was.Prebuilt+" → "+s.Image, " → "))
 	case s.Build != nil && !p.builtFrom(was, digest, s.Build.FormerDigest):
 		s.record(op, "build", "source %.12s", p.storedDigest(digest))
+	case s.Build != nil && s.Declaration != nil && s.Declaration.Rollout.Assets == cluster.NoAssets &&
+		was.Rollout.Assets != cluster.NoAssets:
+		s.record(op, "build", "again, without the assets of earlier builds")
 	case p.project.Pull && (s.Image != "" || s.Build != nil):
 		u.IfNewer = true
 		s.record(change, "image", "pull again, and release if it is newer")
