@@ -5,6 +5,7 @@ package integration
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -72,4 +73,30 @@ func TestAnOrphanOnAShareIsNotDestroyedUnderItsVolume(t *testing.T) {
 		awaitOrphans(h, data.ID)
 		servertest.WantKind(t, h.Client.DestroyOrphanedVolume(t.Context(), data.ID, "", data.ID), cluster.KindConflict, "volume_used")
 	})
+}
+
+func TestAnImageUpdateBacksUpADirectoryThatHasScheduledBackups(t *testing.T) {
+	for _, scheduled := range []bool{false, true} {
+		servertest.RunInBubble(t, fmt.Sprint("scheduled ", scheduled), func(t *testing.T) {
+			h := withOffer(servertest.NewHostWithTags(t))
+			h.Apply(strings.Replace(fileWithDirectory, "image: app", `image: "web:1.0.0"`, 1))
+			if scheduled {
+				h.Must(servertest.ErrorOf(h.Client.BackUp(t.Context(), "shop-web", "music", api.BackUp{Action: api.BackUpOn}, nil)))
+			}
+			h.Registry.With(func() { h.Registry.Patches = []int{2} })
+			window := time.Now().UTC().Add(2 * time.Minute).Format("4 15 * * *")
+			h.Must(servertest.ErrorOf(h.Client.SetUpdatePolicy(t.Context(), "shop-web",
+				cluster.UpdateSettings{Policy: cluster.UpdatesPatch, Schedule: window})))
+			servertest.PassTime(4 * time.Minute)
+			tasks, err := h.Client.RecentTasks(t.Context())
+			h.Must(err)
+			task, err := h.Client.Task(t.Context(), tasks[0].ID)
+			h.Must(err)
+			output := fmt.Sprint(task.Output)
+			if task.State != cluster.TaskSucceeded || strings.Contains(output, "Backing up volume music") != scheduled ||
+				strings.Contains(output, "/mnt/big/music is not backed up") == scheduled {
+				t.Errorf("the task has %s: %s", task.State, output)
+			}
+		})
+	}
 }

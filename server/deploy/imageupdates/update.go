@@ -158,13 +158,17 @@ func (m *Manager) backUp(ctx context.Context, r *control.Report, id cluster.AppI
 		if err != nil {
 			return err
 		}
-		left := slices.DeleteFunc(volumesOf(m.Store.State(), app), func(v *cluster.Volume) bool {
-			return saved[v.ID] || v.Location.Directory != "" // no rollback replaces it, and it may be a whole share
-		})
+		st := m.Store.State()
+		left := slices.DeleteFunc(volumesOf(st, app), func(v *cluster.Volume) bool { return saved[v.ID] })
 		if len(left) == 0 {
 			return nil
 		}
 		v := left[0]
+		if x := st.ArchiveOf(v.App, v.Name); v.Location.Directory != "" && (x == nil || !x.Scheduled) { // it may be a whole share
+			r.Warn(fmt.Sprintf("%s is not backed up before the update, because it has no scheduled backups", v.Location.Directory))
+			saved[v.ID] = true
+			continue
+		}
 		r.Step("Backing up volume %s of %s", v.Name, v.App)
 		_, err = m.config.BackUp(ctx, v.App, v.Name, api.BackUp{Action: api.BackUpNow}, nil)
 		if saved[v.ID] = err == nil; err == nil {
