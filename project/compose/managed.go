@@ -144,6 +144,11 @@ func (r *replacement) checkPlain() error {
 			return fmt.Errorf("it mounts %s", v.Target)
 		}
 	}
+	for _, m := range s.out.Mounts {
+		if m.Location.Path() != "" {
+			return fmt.Errorf("it keeps its data in %s", m.Location.Path())
+		}
+	}
 	switch {
 	case len(s.out.Files) > 0:
 		return fmt.Errorf("it has the file %s", s.out.Files[0].Path)

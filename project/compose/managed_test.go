@@ -18,7 +18,7 @@ const (
 
 func loadOffer(t *testing.T, o Options, web, db string) *Result {
 	t.Helper()
-	o.Name = "shop"
+	o.Name, o.Deployed.Offers = "shop", []string{"/mnt/big"}
 	text := fmt.Sprintf("services:\n  web: {image: web, %s}\n  db: {%s}\n  cache: {image: redis}\nvolumes: {data: {}}\n", web, db)
 	r, err := LoadText(t.Context(), o, []byte(text), nil)
 	if err != nil {
@@ -64,6 +64,7 @@ func TestNoOfferUnlessEveryLoginCanBeRewritten(t *testing.T) {
 		{offerClient, database("postgres:16-alpine", "acme/postgres:16"), "not the official image"},
 		{offerClient, database("16-alpine", "11"), "close to Postgres 11"},
 		{offerClient, database(`"data:`, `"./init:/docker-entrypoint-initdb.d", "data:`), "mounts /docker-entrypoint-initdb.d"},
+		{offerClient, database(`"data:`, `"/mnt/big/pg:`), "keeps its data in /mnt/big/pg"},
 		{offerClient, offerDatabase + ", command: [postgres, -c, fsync=off]", "its own command"},
 		{offerClient, database("POSTGRES_USER", "POSTGRES_HOST_AUTH_METHOD: trust, POSTGRES_USER"), "POSTGRES_HOST_AUTH_METHOD"},
 		{offerClient + `, volumes: ["data:/backup"]`, offerDatabase, "mounts /var/lib/postgresql/data"},
