@@ -97,7 +97,7 @@ type ScaleService struct {
 	Connections *int   `json:"connections,omitempty" doc:"Connection limit; 0 restores that of the plan"`
 
 	Settings map[string]string `json:"settings,omitempty" doc:"Settings of the database server to change; an empty value restores the default"`
-	// CPUMilli is the CPU reservation; 0 keeps it. Only the server sets it, for AdjustProcess.
+	// CPUMilli is the CPU reservation; 0 keeps it, and cluster.Off removes it. Only the server sets it, for AdjustProcess.
 	CPUMilli int64 `json:"-"`
 }
 

@@ -131,7 +131,7 @@ type Stop struct {
 // AdjustProcess changes settings of a process type. Zero fields keep their values.
 type AdjustProcess struct {
 	MemoryBytes int64        `json:"memory_bytes,omitempty" minimum:"0" maximum:"4398046511104"`
-	CPUMilli    int64        `json:"cpu_milli,omitempty" minimum:"0" maximum:"1000000"`
+	CPUMilli    int64        `json:"cpu_milli,omitempty" minimum:"-1" maximum:"1000000" doc:"-1 removes the reservation"`
 	Port        int          `json:"port,omitempty" minimum:"0" maximum:"65535"`
 	Check       *AdjustCheck `json:"check,omitempty"`
 

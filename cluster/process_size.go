@@ -14,7 +14,7 @@ const (
 // MinCPULimitMilli is the lowest CPU limit that Docker accepts.
 const MinCPULimitMilli = 10
 
-// Off is the value of a manual setting that removes a CPU limit, swap or a restart threshold.
+// Off is the value of a manual setting that removes a CPU reservation or limit, swap or a restart threshold.
 const Off = -1
 
 // A Size points to one of the ManualSettings for memory or CPU.
@@ -33,7 +33,7 @@ func (m *ManualSettings) Sizes() []Size {
 	return []Size{
 		{Name: "memory", Value: &m.MemoryBytes},
 		{Name: "reservation", Value: &m.ReservedBytes},
-		{Name: "cpu", Value: &m.CPUMilli, Cores: true},
+		{Name: "cpu", Value: &m.CPUMilli, Cores: true, Optional: true},
 		{Name: "cpu_limit", Value: &m.CPULimitMilli, Cores: true, Optional: true},
 		{Name: "swap", Value: &m.SwapBytes, Optional: true},
 		{Name: "restart_above", Value: &m.RestartBytes, Optional: true},
@@ -58,7 +58,7 @@ func (m ManualSettings) DescribeSizes() (all []string) {
 
 // NeedsLevelSizes reports whether m has a setting that older servers cannot store.
 func (m ManualSettings) NeedsLevelSizes() bool {
-	return cmp.Or(m.ReservedBytes, m.CPULimitMilli, m.SwapBytes, m.RestartBytes) != 0
+	return cmp.Or(m.ReservedBytes, m.CPULimitMilli, m.SwapBytes, m.RestartBytes) != 0 || m.CPUMilli == Off
 }
 
 // Size returns the settings of p for memory and CPU. It omits a CPU weight that reserves nothing.
@@ -80,12 +80,24 @@ func (p *Process) resize(m ManualSettings) {
 	if m.ReservedBytes != 0 {
 		p.Reserve(m.ReservedBytes)
 	}
-	if m.CPUMilli != 0 {
+	if m.CPUMilli == Off {
+		p.CPUMilli, p.CPUReserved = DefaultCPUMilli, false
+	} else if m.CPUMilli != 0 {
 		p.CPUMilli, p.CPUReserved = m.CPUMilli, true
 	}
 	p.CPULimitMilli = max(0, cmp.Or(m.CPULimitMilli, p.CPULimitMilli))
 	p.SwapBytes = max(0, cmp.Or(m.SwapBytes, p.SwapBytes))
 	p.RestartBytes = max(0, cmp.Or(m.RestartBytes, p.RestartBytes))
+}
+
+// Adjusted returns the process type t of r with manual settings. A limit alone reserves all of it, unless paas.toml has a
+// reservation.
+func (r *Release) Adjusted(t ProcessType, m ManualSettings) Process {
+	p := r.Processes[t].With(m)
+	if declared := r.Declared(t).ReservedBytes; declared != 0 && r.Declaration == nil && m.MemoryBytes != 0 && m.ReservedBytes == 0 {
+		p.Reserve(declared)
+	}
+	return p
 }
 
 // Reserve sets the memory reservation of p, to at most its limit.

@@ -19,3 +19,16 @@ func TestAComposeServiceIsStaticOnlyIfItWasBuiltAsASite(t *testing.T) {
 		}
 	}
 }
+
+func TestAManualLimitKeepsTheReservationOfTheSource(t *testing.T) {
+	const mib = 1 << 20
+	r := &Release{Processes: map[ProcessType]Process{"web": {MemoryBytes: 512 * mib, ReservedBytes: 128 * mib, Dynamic: true}},
+		Origin: &Origin{Declared: map[ProcessType]ManualSettings{"web": {ReservedBytes: 128 * mib}}}}
+	for m, want := range map[ManualSettings]int64{
+		{MemoryBytes: 1024 * mib}: 128, {MemoryBytes: 64 * mib}: 64, {MemoryBytes: 1024 * mib, ReservedBytes: 300 * mib}: 300,
+	} {
+		if got := r.Adjusted("web", m).ReservedBytes / mib; got != want {
+			t.Errorf("with %v, it reserves %d MiB, want %d", m.DescribeSizes(), got, want)
+		}
+	}
+}

@@ -28,7 +28,7 @@ func resizeVerb() *command.Verb {
 			&cli.StringFlag{Name: "reservation", Usage: "`SIZE`: memory to reserve for a replica, if less than its limit"},
 			&cli.StringFlag{Name: "swap", Usage: "`SIZE`: swap that a replica may use in addition, or off"},
 			&cli.StringFlag{Name: "restart-above", Usage: "`SIZE`: replace a replica that uses more memory, or off"},
-			&cli.StringFlag{Name: "cpu", Usage: "`CORES`: CPU reservation of a replica, such as 0.5 or 500m; not a limit"},
+			&cli.StringFlag{Name: "cpu", Usage: "`CORES`: CPU reservation of a replica, such as 0.5 or 500m, or off; not a limit"},
 			&cli.StringFlag{Name: "cpu-limit", Usage: "`CORES`: most CPU that a replica may use, or off"},
 			&cli.BoolFlag{Name: "suggested", Usage: "set the memory that the last week's use suggests"}),
 		Examples: []string{"paas ps resize web --memory 1G --cpu 1", "paas ps resize web --memory 1G --reservation 256M",

@@ -52,6 +52,10 @@ func TestTheCPUOfADatabaseOutlastsAnApply(t *testing.T) {
 				t.Errorf("%s has %s", name, p.Summary())
 			}
 		}
+		h.Change(h.Client.AdjustProcess(t.Context(), "shop-db", "postgres", api.AdjustProcess{CPUMilli: cluster.Off}))
+		if p := h.CurrentRelease("shop-db").Processes["postgres"]; p.CPUReserved || p.CPUMilli != cluster.DefaultCPUMilli {
+			t.Errorf("without a reservation, it has %s", p.Summary())
+		}
 	})
 }
 

@@ -237,7 +237,7 @@ func (c AdjustProcess) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	next := *current
 	next.Processes = cluster.CloneConfig(current.Processes)
-	next.Processes[c.Type] = current.Processes[c.Type].With(c.Settings)
+	next.Processes[c.Type] = current.Adjusted(c.Type, c.Settings)
 	if p := next.Processes[c.Type]; p.Port == 0 && p.Check.NeedsPort() {
 		return Outcome{}, cluster.Invalid("process", "%s cannot have a health check", c.Type).Because("it has no port").
 			WithHint(fmt.Sprintf("set one in paas.toml and deploy: [process.%s] port = 8080", c.Type))

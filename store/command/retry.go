@@ -22,7 +22,7 @@ func (f *Fix) change(app *cluster.App, next *cluster.Release) error {
 	next.Processes = cluster.CloneConfig(next.Processes)
 	for t, m := range app.Manual { // each type once: order does not matter
 		if p, exists := next.Processes[t]; exists && app.Current == 0 && (p.Port != 0 || m.Check == nil) {
-			next.Processes[t] = p.With(m.Except(next.Declared(t)))
+			next.Processes[t] = next.Adjusted(t, m.Except(next.Declared(t)))
 		}
 	}
 	if f == nil {
@@ -32,7 +32,7 @@ func (f *Fix) change(app *cluster.App, next *cluster.Release) error {
 		if err := cmp.Or(app.NoService("the release was not retried"), checkType(app.Name, next, f.Type)); err != nil {
 			return err
 		}
-		next.Processes[f.Type] = next.Processes[f.Type].With(f.Settings)
+		next.Processes[f.Type] = next.Adjusted(f.Type, f.Settings)
 		next.Description += " with " + AdjustProcess{Type: f.Type, Settings: f.Settings}.describe()
 	}
 	if len(f.Set)+len(f.Unset) > 0 {

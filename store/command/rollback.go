@@ -201,7 +201,7 @@ func withManualSettings(old, current *cluster.Release) map[cluster.ProcessType]c
 			if m.Check != nil && (p.Job != nil || p.Port == 0 && m.Check.NeedsPort()) {
 				m.Check = nil
 			}
-			all[t] = p.With(m)
+			all[t] = old.Adjusted(t, m)
 		}
 	}
 	return all

@@ -125,7 +125,7 @@ func scaledPlan(recipe *services.Recipe, was services.Plan, in api.ScaleService)
 	if err != nil {
 		return plan, err
 	}
-	plan.CPUMilli = cmp.Or(in.CPUMilli, was.CPUMilli)
+	plan.CPUMilli = max(0, cmp.Or(in.CPUMilli, was.CPUMilli))
 	return recipe.WithConnections(plan, *cmp.Or(in.Connections, &was.Connections))
 }
 

@@ -21,6 +21,7 @@ func applyManualSettings(
 		file = "the Compose file"
 	}
 	made.Processes = cluster.CloneConfig(made.Processes)
+	built := &cluster.Release{Processes: made.Processes, Declaration: d, Origin: &cluster.Origin{Declared: made.Declared}}
 	for _, t := range slices.Sorted(maps.Keys(manual)) {
 		p, exists := made.Processes[t]
 		m, declared := manual[t], made.Declared[t]
@@ -30,6 +31,7 @@ func applyManualSettings(
 			continue
 		case m.Job != nil:
 			p = (&cluster.Release{Processes: made.Processes}).JobProcess()
+			made.Processes[t] = p
 		case !exists:
 			warnings = append(warnings, fmt.Sprintf("the settings of %s are dropped: the app has no such process type", t))
 			continue
@@ -51,10 +53,7 @@ func applyManualSettings(
 			}
 			m.Check = nil
 		}
-		if p = p.With(m); d == nil && declared.ReservedBytes != 0 { // a manual limit would replace it
-			p.Reserve(declared.ReservedBytes)
-		}
-		made.Processes[t] = p
+		made.Processes[t] = built.Adjusted(t, m)
 	}
 	return warnings
 }
