@@ -29,7 +29,16 @@ func (m *model) tune(db cluster.AppName, n int) error {
 func (m *model) reserveDatabaseCPU(db cluster.AppName, n int) error {
 	m.ask(db, "cpu", "size")
 	in := api.AdjustProcess{CPUMilli: int64(10 + n%10)}
+	if n%4 == 3 {
+		in.CPUMilli = cluster.Off
+	}
 	return servertest.ErrorOf(m.client().AdjustProcess(m.ctx(), db, m.state().LookupApp(db).Service.Process(), in))
+}
+
+// resizeDatabase gives a database a memory size that is no plan.
+func (m *model) resizeDatabase(db cluster.AppName, n int) error {
+	m.ask(db, "size")
+	return servertest.ErrorOf(m.client().ScaleService(m.ctx(), db, api.ScaleService{Plan: fmt.Sprint(130+n%30, "M")}))
 }
 
 func (m *model) observeTuning(app *cluster.App) {

@@ -94,3 +94,49 @@ func (m *model) moveToOtherDisk(app cluster.AppName, n int) error {
 	m.programs.With(func() { m.programs.Log[now.ID] = slices.Clone(m.programs.Log[v.ID]) })
 	return nil
 }
+
+// useAnOffer gives an app a further volume in an offered directory, for the time of a restart. If n is odd, that is an
+// existing directory.
+func (m *model) useAnOffer(app cluster.AppName, n int) error {
+	v, err := m.mounted(app)
+	if err != nil {
+		return err
+	}
+	in := api.CreateVolume{Name: cluster.VolumeName(fmt.Sprint("offered-", m.next())), Node: string(v.Node)}
+	if in.Location.Disk = "/mnt/big"; n%2 == 1 {
+		in.Location = cluster.VolumeLocation{Directory: "/mnt/big/" + string(in.Name)}
+	}
+	m.diskOf(v).Offer("/mnt/big")
+	servertest.PassTime(5 * time.Second)
+	if _, err := m.client().CreateVolume(m.ctx(), app, in); err != nil {
+		return err
+	}
+	if in.Location.Directory != "" && !m.user.has(cluster.RoleDeveloper, "") {
+		return fmt.Errorf("%s got a directory of a node without a role in the whole cluster", m.user.title)
+	}
+	m.checkpoint()
+	return cmp.Or(m.prepare(func() error {
+		return servertest.ErrorOf(m.client().AttachVolume(m.ctx(), app, in.Name, api.AttachVolume{Path: "/offered", Process: v.Process}))
+	}), m.prepare(func() error { return m.restartApp(app, 0) }), m.wantOnlyUser(app, in.Location), m.prepare(func() error {
+		m.ask(app, "volume at /offered", "schedule at /offered")
+		return m.client().DetachVolume(m.ctx(), app, in.Name, "")
+	}), m.prepare(func() error {
+		if created, err := m.state().Volume(app, in.Name); err == nil {
+			m.asked = append(m.asked, string(created.ID)+" data")
+		}
+		return m.client().DestroyVolume(m.ctx(), app, in.Name, in.Name)
+	}))
+}
+
+// wantOnlyUser requires that the replicas of app mount a volume at a location, and that no other app gets its directory.
+func (m *model) wantOnlyUser(app cluster.AppName, at cluster.VolumeLocation) error {
+	for other := range m.state().Apps() {
+		for _, replica := range m.replicas(other.Name) {
+			mounts := slices.ContainsFunc(replica.Mounts, func(x cluster.Mount) bool { return x.Location == at })
+			if other.Name == app && len(replica.Mounts) > 0 && !mounts || other.Name != app && mounts && at.Directory != "" {
+				return fmt.Errorf("%s was given %s, and %s mounts %+v", app, at.Describe(), other.Name, replica.Mounts)
+			}
+		}
+	}
+	return nil
+}

@@ -94,7 +94,8 @@ func appScenarios() map[string]string {
 func dataScenarios() map[string]string {
 	return map[string]string{
 		"a volume keeps its data on another disk": `
-			move to another disk @blog 6; deploy; roll back; move to another disk; deploy @shop/web; move to another disk; roll back; apply`,
+			move to another disk @blog 6; deploy; roll back; move to another disk; deploy @shop/web; move to another disk; roll back; apply;
+			use an offer @ 1; team: use an offer @ 1!; use an offer @blog 2; review @ 1; use an offer @ 1`,
 		"all variables stay on one database": `
 			link @staging 4; copy the URL; refer to the database @ 1; deploy; set a variable; roll back only the code @ 1;
 			restore a database and link it; roll back @ 1; rotate; roll back;
@@ -166,6 +167,7 @@ func projectScenarios() map[string]string {
 			upgrade a database @ 92`,
 		"the settings of a database survive": `
 			tune a database @staging 0; tune a database @ 1; reserve CPU for a database; rename a database;
+			resize a database; reserve CPU for a database @ 3;
 			restore a database in place; upgrade a database; restore a database and link it; viewer: tune a database!;
 			protect or unprotect @site/web; developer: tune a database!; operator: tune a database`,
 		"a refused upgrade creates no database": `
