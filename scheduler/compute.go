@@ -47,6 +47,8 @@ type pass struct {
 	restless []restless
 	moving   map[int]int
 	plan     cluster.Plan
+	// newcomers has the hosts on which this plan places a replica that does not take the place of its predecessor.
+	newcomers []int
 	// destinations caches the results of destinationsIn.
 	destinations map[*zone]*destinations
 	// vacancies is nil until awaitsVacancy needs it.

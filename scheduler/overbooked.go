@@ -26,12 +26,29 @@ func (p *pass) overbook(n *need) bool {
 	}
 	stated := host{node: n.last.node, reserved: p.state.ReservedOn(n.last.a.Node)}
 	exceeds := refused(&stated, n.group.demand.stated()) != nil || p.world.planned[n.last.a.Node]
-	if exceeds && !n.ceded() { // it has ended by itself, so its room may have been given away
+	if !n.ceded() && (exceeds || p.world.overfills(n.group, n.last.host)) || exceeds && p.gaveAway(n.last) {
 		return false
 	}
 	p.place(n, n.last.host)
 	p.plan.Place[len(p.plan.Place)-1].Overbooks = exceeds
 	return true
+}
+
+// gaveAway reports whether the room of an ended replica may have gone to another. That of one which has run until it was
+// stopped can have done so only in this pass, because the first pass that sees its end places its successor.
+func (p *pass) gaveAway(r *replica) bool {
+	if slices.Contains(p.newcomers, r.host) {
+		return true
+	}
+	if o := &r.a.Observed; o.State == cluster.AllocationStopped && o.Result == "" && !o.StartedAt.IsZero() && !p.remembered(r) {
+		return false
+	}
+	for _, other := range p.state.AllocationsOn(r.a.Node) {
+		if other.Live() && other.DesiredIndex > r.a.ObservedIndex {
+			return true
+		}
+	}
+	return false
 }
 
 // reclaim places the first replica of a type that is down on memory that others use without having reserved it, and

@@ -58,7 +58,9 @@ func (p *pass) placeNeeds() {
 
 // place puts n on a host and reserves its share.
 func (p *pass) place(n *need, host int) {
-	n.group.placed++
+	if n.group.placed++; n.last == nil || n.last.a.Live() || n.last.a.Node != p.world.hosts[host].node.ID {
+		p.newcomers = append(p.newcomers, host)
+	}
 	p.world.take(n.group, host)
 	p.pinVolumes(n.group, p.world.hosts[host].node.ID)
 	p.plan.Place = append(p.plan.Place, cluster.Placement{

@@ -80,6 +80,7 @@ func (c *chaos) actions() map[string]func(*rapid.T) {
 			c.afflict(t, cluster.AllocationUnhealthy)
 		},
 		"ail":     c.ail,
+		"leak":    c.leak,
 		"crash":   func(t *rapid.T) { c.afflict(t, cluster.AllocationBackoff) },
 		"give up": func(t *rapid.T) { c.afflict(t, cluster.AllocationFailed) },
 		"balk": func(t *rapid.T) {
@@ -184,6 +185,17 @@ func (c *chaos) ail(t *rapid.T) {
 			o.State, o.HealthySince, o.Ailing = cluster.AllocationUnhealthy, time.Time{}, rapid.Bool().Draw(t, "for long")
 			c.observe(a, o)
 		}
+	}
+}
+
+// leak makes a healthy replica exceed its restart threshold.
+func (c *chaos) leak(t *rapid.T) {
+	healthy := slices.DeleteFunc(slices.Collect(c.state.Allocations()), func(a *cluster.Allocation) bool { return !c.serving(a) })
+	if len(healthy) > 0 {
+		a := rapid.SampledFrom(healthy).Draw(t, "allocation")
+		o := a.Observed
+		o.Ailing = true
+		c.observe(a, o)
 	}
 }
 

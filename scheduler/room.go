@@ -53,7 +53,7 @@ func (p *pass) makeRoom(n *need) bool {
 	}
 	r, later := p.nextToStop(n)
 	if r == nil && g.ending() == 0 && n.cover.ailing() && n.cover.running() && g.upBeside(n.cover) >= g.least() &&
-		(!n.cover.healthy() || p.fitsAfter(g, n.cover)) {
+		(!n.cover.healthy() || g.placed == 0 && p.fitsAfter(g, n.cover)) {
 		r = n.cover // it restarts on the same host
 	}
 	if r == nil {
@@ -65,9 +65,9 @@ func (p *pass) makeRoom(n *need) bool {
 	return true
 }
 
-// stopSuperseded stops an old replica whose successor is ready, if old replicas hold the only room for an empty slot of
-// g. retireSurplus keeps it until that slot serves, so a scale-up during an update would wait forever. Even in another
-// zone it is in the way, because it uses up the surge.
+// stopSuperseded stops an old replica whose slot is not wanted or has another ready one, if old replicas hold the only room
+// for an empty slot of g. retireSurplus keeps it until that slot serves, so a scale-up during an update would wait forever.
+// Even in another zone it is in the way, because it uses up the surge.
 func (p *pass) stopSuperseded(g *group) {
 	if g.placed > 0 || g.ending() > 0 || slices.ContainsFunc(g.replicas, func(r *replica) bool { return r.sound() && !r.ready }) {
 		return
@@ -80,7 +80,7 @@ func (p *pass) stopSuperseded(g *group) {
 		}
 		blocks := !p.world.overfills(g, r.host)
 		blocked = blocked || blocks
-		if s := g.slot(r); s != nil && s.keeper != nil && (next == nil || blocks) {
+		if g.replaceable(r) && (next == nil || blocks) {
 			next = r
 		}
 	}

@@ -380,6 +380,9 @@ func (s *sim) act(a *cluster.Allocation) {
 
 // live is the next observation of an allocation that should run.
 func (s *sim) live(a *cluster.Allocation, o cluster.Observation) cluster.Observation {
+	if o.State.Terminal() { // the store accepts no further report
+		return o
+	}
 	how := s.fate[release{a.App, a.Release}]
 	if s.broken[a.Node] {
 		how = crashes
