@@ -357,7 +357,7 @@ func tamed(a *attack) string {
 		return "documented as the default"
 	case a.name == "adjust-process" && a.field != "body" && (a.value == "json 0" || a.value == "json {}"):
 		return "zero fields keep their values"
-	case a.name == "adjust-process" && a.value == "json -1" && slices.Contains([]string{"body.cpu_limit_milli", "body.swap_bytes", "body.restart_bytes"}, a.field):
+	case a.name == "adjust-process" && a.value == "json -1" && slices.Contains([]string{"body.cpu_milli", "body.cpu_limit_milli", "body.swap_bytes", "body.restart_bytes"}, a.field):
 		return "it turns the setting off"
 	case strings.HasPrefix(key, "create-volume body.location") && (a.field == "body.location" && a.value == "json {}" || a.value == `json ""` || isText && text == ""):
 		return "it is the default disk"
