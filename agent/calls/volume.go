@@ -21,6 +21,9 @@ func (c *Handler) Volume(ctx context.Context, in mesh.VolumeRequest, t mesh.Term
 	if c.config.Runtime.VolumeData == nil {
 		return 0, engine.ErrNoApps
 	}
+	if in.Check {
+		return 0, c.checkDirectory(ctx, in.Volume.Location.Directory)
+	}
 	defer c.config.VolumesChanged()
 	dir, err := c.config.Runtime.VolumeData.VolumeDir(ctx, in.App, in.Volume)
 	switch {
@@ -86,4 +89,14 @@ func (c *Handler) usersOf(ctx context.Context, volume cluster.VolumeID) (ids []s
 		}
 	}
 	return ids, err
+}
+
+func (c *Handler) checkDirectory(ctx context.Context, dir string) error {
+	if check := c.config.Runtime.CheckDirectory; check != nil {
+		if err := check(ctx, dir); err != nil {
+			return cluster.Conflict("volume_location", "the directory cannot be mounted").Because("%s", oneLine(err.Error())).
+				WithHint("correct the path, or create the directory on its node")
+		}
+	}
+	return nil
 }

@@ -58,7 +58,8 @@ func NewDocker(id cluster.ClusterID) (*Docker, error) {
 
 // Runtime offers d by what it is asked for.
 func (d *Docker) Runtime() Runtime {
-	return Runtime{Images: d, Containers: d, Volumes: d, Engine: d, Terminals: d, Logs: d, Files: d, VolumeData: d, Custody: d}
+	return Runtime{Images: d, Containers: d, Volumes: d, Engine: d, Terminals: d, Logs: d, Files: d, VolumeData: d, Custody: d,
+		CheckDirectory: d.checkDirectory}
 }
 
 // Info describes the engine.

@@ -84,6 +84,14 @@ func (d *Docker) ensureOffered(ctx context.Context, s Spec, m cluster.Mount, rec
 	return pin, nil
 }
 
+func (d *Docker) checkDirectory(ctx context.Context, dir string) error {
+	ctx, cancel := context.WithTimeout(ctx, offers.SpinUpTime)
+	defer cancel()
+	data := offers.Volume{Name: "check", VolumeLocation: cluster.VolumeLocation{Directory: dir}}
+	_, err := offers.With(ctx, &d.offers, data, isEmpty)
+	return err
+}
+
 // unavailable returns an ErrNoVolume. An existing directory may be mistyped, and then fails every release until it is detached.
 func (s Spec) unavailable(m cluster.Mount, reason error) error {
 	if m.Location.Directory == "" {

@@ -41,6 +41,8 @@ type Runtime struct {
 	Files      Files
 	VolumeData VolumeData
 	Custody    Custody // may be nil
+	// CheckDirectory returns the reason why an existing directory cannot be mounted, or nil. It may be nil itself.
+	CheckDirectory func(ctx context.Context, dir string) error
 }
 
 // Images makes images present, and takes those away that were.

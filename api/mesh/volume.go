@@ -25,6 +25,8 @@ type VolumeRequest struct {
 	Volume cluster.Mount
 	// Increment reads the volume in the protocol of package increment, from cluster.LevelIncrementalBackups on.
 	Increment bool `cbor:",omitempty"`
+	// Check only tests whether the existing directory of Volume can be mounted. It needs cluster.LevelOffers.
+	Check bool `cbor:",omitempty"`
 	// Files replaces that with an operation for a user.
 	Files *FilesRequest `cbor:",omitempty"`
 }

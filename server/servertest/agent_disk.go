@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -98,6 +99,11 @@ func (d *StubDisk) Write(id cluster.VolumeID, files string) {
 
 // copy reads or fills a volume. Like an agent, it fills only an empty one.
 func (d *StubDisk) copy(ctx context.Context, in mesh.VolumeRequest, t mesh.Terminal) (int, error) {
+	if in.Check && strings.HasSuffix(in.Volume.Location.Directory, "/missing") {
+		return 0, cluster.Conflict("volume_location", "the directory cannot be mounted").Because("it does not exist")
+	} else if in.Check {
+		return 0, nil
+	}
 	id := in.Volume.Volume
 	var unreadable bool
 	if d.With(func() { unreadable = d.Unreadable }); unreadable {

@@ -4,6 +4,7 @@ package integration
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -99,4 +100,20 @@ func TestAnImageUpdateBacksUpADirectoryThatHasScheduledBackups(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAnExistingDirectoryIsCheckedAndNeverPassesForEmpty(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h, ctx := withOffer(servertest.NewHost(t)), t.Context()
+		h.CreateApp("blog")
+		create := func(dir string) error {
+			in := api.CreateVolume{Name: "music", Location: cluster.VolumeLocation{Directory: dir}}
+			return servertest.ErrorOf(h.Client.CreateVolume(ctx, "blog", in))
+		}
+		h.WantError(create("/mnt/big/missing"), cluster.KindConflict, "does not exist")
+		h.Must(create("/mnt/big/music"))
+		h.WantError(h.Client.DownloadVolume(ctx, "blog", "music", io.Discard), cluster.KindConflict, "no replica has mounted")
+		_, err := h.Client.CopyVolume(ctx, "blog", "music", api.CopyVolume{Action: api.CopyMove, Name: "old", Disk: cluster.DefaultDisk}, nil)
+		h.WantError(err, cluster.KindConflict, "no replica has mounted")
+	})
 }

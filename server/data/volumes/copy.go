@@ -109,6 +109,8 @@ func copyable(st *cluster.State, name cluster.AppName, volume cluster.VolumeName
 		return v, volume.Validate()
 	case err != nil:
 		return nil, err
+	case !v.Written && v.Location.Directory != "":
+		return nil, notMountedYet(v, "nothing was copied")
 	case !v.Written && in.Action != api.CopyMove:
 		return nil, fmt.Errorf("volume %s has no data yet", volume)
 	}

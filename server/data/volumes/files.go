@@ -77,6 +77,8 @@ func (s volumeFiles) DownloadVolume(ctx context.Context, app cluster.AppName, na
 	v, err := s.volumeFor(ctx, st, app, name, refusal)
 	if err == nil && v.Written {
 		err = s.CheckConnected(st, v.Node, nil)
+	} else if err == nil {
+		err = notMountedYet(v, refusal)
 	}
 	if err == nil {
 		err = s.nodes.RecordAccess(ctx, "volume.exported", app, name, "files exported from volume "+string(name))
@@ -133,6 +135,9 @@ func (s volumeFiles) access(ctx context.Context, f fileAccess) (err error) {
 	}
 	action, text, refusal := f.wording()
 	v, err := s.volumeFor(ctx, st, f.app, f.volume, refusal)
+	if err == nil {
+		err = notMountedYet(v, refusal)
+	}
 	switch {
 	case err != nil, !v.Written && f.Action == mesh.FilesList && f.Path == ".":
 		return err

@@ -63,7 +63,7 @@ func (m *Manager) Part() control.Part {
 		Operations: []control.Operation{m.operation()},
 		API: func(all *api.Services) {
 			all.Backups, all.VolumeFiles = backupService{m.backups, m}, volumeFiles{m}
-			all.Volumes = adoption.New(m.Plane, adoption.Config{Volumes: &volumeService{m.Plane, m.reports},
+			all.Volumes = adoption.New(m.Plane, adoption.Config{Volumes: &volumeService{m.Plane, m.reports, m.nodes},
 				Nodes: m.nodes.Sessions, Filled: m.reports.NoteFilled})
 		},
 	}

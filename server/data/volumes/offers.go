@@ -3,10 +3,13 @@ package volumes
 import (
 	"context"
 	"errors"
+	"io"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
+	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/server/control"
@@ -45,6 +48,35 @@ func awaitOffer(ctx context.Context, p *control.Plane, l cluster.VolumeLocation)
 	_ = p.Until(ctx, func(st *cluster.State) (bool, error) { // otherwise the command is refused
 		return slices.ContainsFunc(slices.Collect(st.Nodes()), func(n *cluster.Node) bool { return l.OfferedIn(n.Offers) }), nil
 	})
+}
+
+// checkDirectory asks the node whether it can mount the existing directory of a new volume. Otherwise a mistyped path
+// would show only after the app's replica has stopped for it.
+func (s *volumeService) checkDirectory(ctx context.Context, c command.CreateVolume) error {
+	if c.Location.Directory == "" {
+		return nil
+	}
+	st := s.Store.State()
+	if _, err := command.Judge(st, c); err != nil { // only those who may mount a path learn whether it exists
+		return err
+	}
+	node, err := st.NodeOffering(c.Location, c.Node)
+	if err != nil {
+		return err
+	}
+	check := mesh.VolumeRequest{App: c.App, Volume: cluster.Mount{Name: c.Name, Location: c.Location}, Check: true}
+	err = s.nodes.Sessions.Volume(ctx, node, check, &mesh.Bytes{In: strings.NewReader(""), Out: io.Discard})
+	return control.Explain(err, "volume "+string(c.Name)+" was not created", c.App)
+}
+
+// notMountedYet returns an error if v is an existing directory that no replica has used. It has files, unlike other new
+// volumes, but its node opens it only from then on.
+func notMountedYet(v *cluster.Volume, refusal string) error {
+	if v.Written || v.Location.Directory == "" {
+		return nil
+	}
+	return cluster.Conflict("volume_location", "%s", refusal).Because("no replica has mounted %s yet", v.Location.Describe()).
+		WithFix("attach it first", "paas volumes attach %s /PATH -a %s", v.Name, v.App)
 }
 
 // checkOffers refuses a copy unless a node's disks are offered, mounted, and have room for the given bytes.

@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/data/backups"
+	"paas/server/data/nodeio"
 	"paas/server/data/offsite"
 	"paas/server/fleet"
 	"paas/store/command"
@@ -19,6 +20,7 @@ import (
 type volumeService struct {
 	*control.Plane
 	reports *fleet.VolumeReports
+	nodes   nodeio.Client
 }
 
 // removalWait is how long a caller waits for a node to be rid of the data. What takes
@@ -113,7 +115,11 @@ func (s *volumeService) CreateVolume(ctx context.Context, app cluster.AppName, i
 		}
 	}
 	awaitOffer(ctx, s.Plane, in.Location)
-	return s.change(ctx, app, in.Name, command.CreateVolume{By: s.By(ctx), App: app, Name: in.Name, Node: node, Location: in.Location})
+	create := command.CreateVolume{By: s.By(ctx), App: app, Name: in.Name, Node: node, Location: in.Location}
+	if err := s.checkDirectory(ctx, create); err != nil {
+		return nil, err
+	}
+	return s.change(ctx, app, in.Name, create)
 }
 
 // change proposes c and returns the volume after it.

@@ -31,6 +31,7 @@ says first inside blog 'cat /www/note'
 
 # An existing directory keeps its owner and its files.
 says 'another volume' paas volumes create all --directory "$big"
+says 'no such file' paas volumes create typo --directory "$big/fotos"
 paas volumes create photos --directory "$big/photos"
 paas volumes attach photos /photos
 says holiday inside blog 'cat /photos/a'
