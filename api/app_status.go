@@ -95,7 +95,7 @@ func (a *AppInfo) Status() AppStatus {
 		return AppIsBuilding
 	case a.Build != nil:
 		return AppHasFailedBuild
-	case a.NewestFailed():
+	case a.NewestFailed() && (a.Service == nil || a.Current == 0): // a database has no source that still asks for the change
 		return AppHasFailedRelease
 	case a.Current == 0:
 		return AppHasNoRelease

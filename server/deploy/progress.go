@@ -322,7 +322,7 @@ func (w *watcher) outcome(ctx context.Context, st *cluster.State, x *cluster.Dep
 	log := w.lastLinesOf(ctx, x.ID, f)
 	all := cluster.Fixes{hint(w.app, f)}
 	if app := st.LookupApp(w.app); app != nil && app.Service != nil && app.Current != 0 { // a user does not deploy it
-		all = cluster.Fixes{cluster.Details("", "paas databases logs %s", w.app)}
+		all = cluster.Fixes{cluster.NewFix("it returns to its previous settings and plan; read its logs", "paas databases logs %s", w.app)}
 	}
 	if fixes := diagnosis.OfDeployment(st, x, log); len(fixes) > 0 && fixes[0].Kind == api.FixVariables && fixes[0].Variables == nil {
 		all = all.Or(diagnosis.Hint(fixes)...) // nothing points to a cause

@@ -70,6 +70,10 @@ func TestASettingWithWhichTheDatabaseCrashesIsReverted(t *testing.T) {
 			t.Error("the apply succeeded")
 		}
 		wantSettings(h, 1, "map[jit:on random_page_cost:1.1 shared_buffers:100MB]")
+		h.Await("the database is healthy", func() bool {
+			db, err := h.Client.App(t.Context(), "shop-db")
+			return err == nil && db.Status() == api.AppIsHealthy
+		})
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -29,6 +30,24 @@ const (
 type appliedSettings struct {
 	mu      sync.Mutex
 	members map[cluster.ProcessType]memberSettings // guarded by mu
+	// changed has the names of the settings that users have changed since the primary last got them. They also replace
+	// the value that a client has set. It does not use mu, which is held during scripts.
+	changed sync.Map
+}
+
+func (a *appliedSettings) markChanged(names []string) {
+	for _, name := range names {
+		a.changed.Store(name, nil)
+	}
+}
+
+func (a *appliedSettings) takeChanged() (names []string) {
+	for name := range a.changed.Range {
+		a.changed.Delete(name)
+		names = append(names, name.(string))
+	}
+	slices.Sort(names)
+	return names
 }
 
 type memberSettings struct {
@@ -37,12 +56,12 @@ type memberSettings struct {
 	values    map[string]string
 }
 
-// applySettings gives the members of a service the stored settings that need no restart. Those in forced also replace
-// the value that a client has set.
-func (s *Manager) applySettings(ctx context.Context, name cluster.AppName, forced ...string) error {
+// applySettings gives the members of a service the stored settings that need no restart.
+func (s *Manager) applySettings(ctx context.Context, name cluster.AppName) error {
 	applied := &s.stateOf(name).settings
 	applied.mu.Lock()
 	defer applied.mu.Unlock()
+	forced := applied.takeChanged() // before the state is read, so that it has their values
 	st := s.Store.State()
 	app, recipe, err := nodeio.ServiceIn(st, name)
 	if err != nil {
@@ -68,7 +87,9 @@ func (s *Manager) applySettings(ctx context.Context, name cluster.AppName, force
 		}
 		return err
 	}
-	err = give(app.Service.Process())
+	if err = give(app.Service.Process()); err != nil {
+		applied.markChanged(forced)
+	}
 	_ = give(app.Service.Standby()) // an absent standby gets them when it returns
 	return err
 }
@@ -86,8 +107,11 @@ func (s *Manager) maintainSettings(ctx context.Context, name cluster.AppName) {
 // applyChangedSettings returns when a running database uses the settings of a change. One that is down or restarts gets
 // them from maintainSettings.
 func (s *Manager) applyChangedSettings(ctx context.Context, change *api.DeployResult, names []string) error {
-	err := s.applySettings(ctx, change.App, names...)
-	if err == nil || change.Deployment != "" || errors.Is(err, nodeio.ErrServiceDown) {
+	if s.stateOf(change.App).settings.markChanged(names); change.Deployment != "" {
+		return nil
+	}
+	err := s.applySettings(ctx, change.App)
+	if err == nil || errors.Is(err, nodeio.ErrServiceDown) {
 		return nil
 	}
 	return cluster.Conflict("service", "the settings are saved, but %s does not use them yet", change.App).
