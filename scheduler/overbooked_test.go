@@ -108,3 +108,21 @@ func TestAHealthyReplicaIsNotStoppedForASuccessorThatCannotStart(t *testing.T) {
 		t.Errorf("nothing serves\n%s", s.dump())
 	}
 }
+
+func TestASuccessorThatFitsInItsPredecessorsPlaceIsNotCalledUnplaced(t *testing.T) {
+	s := newSim(t)
+	s.node("n1", "a", memory(150))
+	r := sized(100, 0)
+	web := r.Processes["web"]
+	web.StopFirst = true
+	r.Processes["web"] = web
+	s.deployRelease(s.app("blog", formation{"web": 1}), fine, r)
+	s.settle()
+	id := s.deployRelease("blog", fine, r)
+	s.until("it is replaced", func() bool {
+		if len(s.last.Unplaced) > 0 {
+			t.Fatalf("%+v\n%s", s.last.Unplaced, s.dump())
+		}
+		return s.deployment(id).State == cluster.DeploymentSucceeded
+	})
+}

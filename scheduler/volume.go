@@ -88,6 +88,11 @@ func (p *pass) makeWay(g *group) {
 // then.
 func (p *pass) waitForPredecessor(v *appView, g *group, slot int) {
 	p.markVolatile()
+	if slices.ContainsFunc(g.replicas, func(r *replica) bool {
+		return r.a.Slot == slot && r.a.Live() && !r.running() && !r.lost() && p.fitsAfter(g, r)
+	}) {
+		return
+	}
 	if reasons := p.world.explain(g); len(reasons) > 0 {
 		p.plan.Unplaced = append(p.plan.Unplaced, cluster.Unplaced{App: v.app.Name, Type: g.typ, Slot: slot, Reasons: reasons,
 			Summary: p.world.summarize(g, reasons)})
