@@ -56,6 +56,9 @@ var (
 
 // normalize returns a valid value in the form that is stored.
 func (s Setting) normalize(value string) (_ string, valid bool) {
+	if len(value) > 2 && value[0] == '\'' && value[len(value)-1] == '\'' { // as in postgresql.conf
+		value = value[1 : len(value)-1]
+	}
 	switch s.Type {
 	case "zone":
 		if !zoneRE().MatchString(value) {

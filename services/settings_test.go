@@ -25,6 +25,7 @@ func TestSettingsAreNormalizedOrRefused(t *testing.T) {
 	for _, c := range []struct{ kind, assignment, want string }{
 		{"postgres", "work_mem=16M", ":16MB]"},
 		{"postgres", "work_mem=1.5MiB", ":1536kB]"},
+		{"postgres", "work_mem='8MB'", ":8MB]"},
 		{"postgres", "work_mem=", "map[]"},
 		{"postgres", "work_mem", "KEY=VALUE"},
 		{"postgres", "work_mem=16", "valid values: 64kB"},

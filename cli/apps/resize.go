@@ -136,7 +136,7 @@ func suggest(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(all, func(o *display.Output) {
 		if len(all) == 0 {
-			o.Notef("No replica of %s was measured in the last week.\n", in.App)
+			o.Notef("No replica of %s was measured in the last week. A new one takes about a minute.\n", in.App)
 			return
 		}
 		var rows [][]string

@@ -57,7 +57,7 @@ func checkCapacity(n *api.NodeInfo) []display.Finding {
 	if n.ReservedBytes <= n.MemoryBytes {
 		return nil
 	}
-	return []display.Finding{display.Warning("memory", "add memory, or find the apps that reserve more than they use: paas top",
+	return []display.Finding{display.Warning("memory", "add memory, or compare an app's reservation with its use: paas ps suggest -a APP",
 		"node %s has %s for apps, but its replicas reserve or use %s; no new replica fits, and each deployment has downtime",
 		n.Name, format.Bytes(n.MemoryBytes), format.Bytes(n.ReservedBytes))}
 }

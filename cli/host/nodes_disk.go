@@ -53,6 +53,9 @@ func showDisk(ctx context.Context, in *command.Invocation) error {
 		if len(rows) > 0 {
 			o.Table(header, rows)
 		}
+		if in.Bool("by-app") && len(rows) > 1 {
+			o.Notef("A layer that several images share counts for each of their apps.\n")
+		}
 		for _, r := range usage.Replicas {
 			if r.Bytes >= notableBytes {
 				o.Notef("Replica %s of %s has %s of container files.\n", r.Instance, r.App, display.BytesUsed(float64(r.Bytes)))

@@ -94,7 +94,7 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 			"To cache more, run with a current CLI: paas traffic set --cache on")
 	}
 	if in.Unblock != nil && was.Equal(info.TrafficRules) {
-		info.Notes = append(info.Notes, "nothing was unblocked, because no rule has exactly that value")
+		info.Notes = append(info.Notes, "nothing was unblocked, because no rule has exactly that value; list the rules: paas traffic -a "+string(name))
 	}
 	if early {
 		info.Notes = append(info.Notes, releaseplan.CacheTooEarly+"run this command again afterwards")

@@ -45,6 +45,7 @@ var places = []place{
 	{"databases info", "the database's Overview page", "/apps/ARG"},
 	{"databases logs", "the database's Logs page", "/apps/ARG/logs"},
 	{"databases rotate", "the database's Connect page", "/apps/ARG/connect"},
+	{"databases config", "the database's Tuning page", "/apps/ARG/tuning"},
 	{"databases destroy", "the database's Settings page", "/apps/ARG/settings"},
 	{"databases console,databases psql", "the database's Console page", "/apps/ARG/terminal"},
 	{"databases backup,databases backups,databases restore", "the database's Backups page", "/apps/ARG/backups"},

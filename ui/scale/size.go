@@ -74,6 +74,10 @@ func editedSizes(f *web.Form) cluster.ManualSettings {
 	var m, entered cluster.ManualSettings
 	fields := sizeFields(m)
 	for i, s := range m.Sizes() {
+		if _, err := strconv.ParseFloat(cmp.Or(f.Text(s.Name), "0"), 64); err != nil && !s.Cores {
+			f.Reject(fields[i].Label, "a number of MiB without a unit, such as 1024")
+			continue
+		}
 		n := int64(math.Round(min(f.Float(s.Name, fields[i].Label), 1<<30) * unitOf(s)))
 		*entered.Sizes()[i].Value = n
 		switch {

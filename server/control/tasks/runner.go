@@ -117,7 +117,7 @@ func (m *Manager) awaitLocks(ctx context.Context, r *control.Report, id cluster.
 		case ahead[0].ID != told:
 			told = ahead[0].ID
 			r.Step("Waiting for %s", ahead[0].Label())
-			r.Offer(cluster.NewFix("to cancel it", "paas tasks cancel %s", told))
+			r.Offer(cluster.NewFix("to cancel that task", "paas tasks cancel %s", told))
 		}
 		return false, nil
 	})
