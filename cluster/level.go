@@ -86,4 +86,5 @@ const (
 	LevelSizes              = 6 // small default reservations, measured memory, CPU limits and swap
 	LevelStoredFacts        = 6 // App.VolumeResets and Deployment.TrafficChange; before, only events have them
 	LevelTaskResults        = 6 // tasks have results, locks and uploads, and outlast a sign-out
+	LevelTickets            = 6 // a forwarded request commits only in the term of its store.Ticket
 )

@@ -37,6 +37,10 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 		if log.Type != raft.LogCommand {
 			continue
 		}
+		if isLate(log) {
+			results[i] = result{err: lateError()}
+			continue
+		}
 		next, r := applyEntry(s, log.Index, log.Data)
 		if f.applied != nil {
 			f.applied(log.Index, log.Data, s, next)

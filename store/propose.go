@@ -19,7 +19,9 @@ import (
 // the next leader to say which, see settle.
 func (s *Store) Propose(ctx context.Context, c command.Command) (command.Outcome, error) {
 	out, err := s.propose(ctx, c)
-	recordResult(ctx, err, true)
+	if recordResult(ctx, err, true); err == nil {
+		useTicket(ctx)
+	}
 	return out, err
 }
 
@@ -51,7 +53,7 @@ func (s *Store) propose(ctx context.Context, c command.Command) (command.Outcome
 	var applied raft.ApplyFuture
 	queued := make(chan struct{})
 	err = s.await(ctx, func() error {
-		applied = r.Apply(data, 0)
+		applied = r.ApplyLog(raft.Log{Data: data, Extensions: stampOf(ctx)}, 0)
 		close(queued)
 		return applied.Error()
 	})

@@ -94,6 +94,9 @@ func admit(s *cluster.State, c Command) error {
 
 func (b By) by() By { return b }
 
+// Requested reports whether c comes from a client's request, or from the task that one has started.
+func Requested(c Command) bool { return c.by().Source != "" || c.by().Request != "" }
+
 // record adds e to the audit log, with the sentence of its action as its text. The action may end in "/variant", which
 // selects the sentence and is not stored.
 func (b By) record(d *cluster.Draft, e cluster.Event, args ...any) {

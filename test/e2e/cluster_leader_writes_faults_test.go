@@ -1,0 +1,56 @@
+//go:build e2e && faults
+
+package e2e
+
+import (
+	"fmt"
+	"net/http"
+	"syscall"
+	"testing"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+)
+
+// TestFaultClusterWritesOutlastTheLeader sends a change that must not be repeated to a follower, just after the leader
+// was lost. The follower has a connection to it by then.
+func TestFaultClusterWritesOutlastTheLeader(t *testing.T) {
+	f := newFleet(t, plan{kind: "writes", servers: 3})
+	f.must(f.home, "apps", "create", "counter", "--no-remote")
+	faults := map[string]func(*member) (repair func()){
+		"power off": func(m *member) func() { m.powerOff(); return m.powerOn },
+		"cut off":   func(m *member) func() { f.bed.must(t, "cut", m.index); return func() { f.bed.must(t, "heal") } },
+		"kill":      func(m *member) func() { m.end(syscall.SIGKILL); return func() { m.start() } },
+		"pause":     func(m *member) func() { m.signal(syscall.SIGSTOP); return func() { m.signal(syscall.SIGCONT) } },
+	}
+	sent := 0
+	for _, name := range []string{"power off", "cut off", "kill", "power off", "cut off", "pause"} {
+		lead, via := f.leader(), f.api(f.followers()[0])
+		addOne := func() {
+			t.Helper()
+			in := api.Scale{Changes: []api.ScaleChange{{Type: "worker", Quantity: 1, Relative: true}}}
+			if err := via.call(t.Context(), http.MethodPost, "/v1/apps/counter/scale", in, nil); err != nil {
+				t.Fatalf("%s: %v", name, err)
+			}
+			sent++
+		}
+		addOne()
+		repair := faults[name](lead)
+		began := time.Now()
+		addOne()
+		took := time.Since(began).Round(10 * time.Millisecond)
+		if t.Logf("RESULT %s: the write took %s", name, took); took >= 5*time.Second {
+			t.Errorf("%s: the follower has waited for the old leader", name)
+		}
+		repair()
+		f.allUp(time.Minute)
+		f.await("each write counts once", 10*time.Second, func() string {
+			var app cluster.App
+			if f.anyServer(http.MethodGet, "/v1/apps/counter", nil, &app); app.Formation["worker"] != sent {
+				return fmt.Sprintf("%d writes have led to %v", sent, app.Formation)
+			}
+			return ""
+		})
+	}
+}
