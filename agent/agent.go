@@ -140,6 +140,7 @@ func (a *Agent) open() (err error) {
 			return errors.Join(err, a.closeMirror(), a.memory.close())
 		}
 	}
+	a.followDrain()
 	a.meter, a.calls = a.newMeter(), a.newCalls()
 	return nil
 }

@@ -7,6 +7,8 @@ var requestCodes = []codeHelp{
 			"of the router alters requests."},
 	{"H-no-host", "404: no app has the requested domain.",
 		"Check the spelling, or add the domain to an app: `paas domains add DOMAIN -a APP`"},
+	{"H-unready", "503 for /healthz: the router has no routes yet, or its node is draining or about to stop.",
+		"A load balancer uses the other routers meanwhile. Check the node: `paas nodes`"},
 	{"H-method", "405: the router does not forward CONNECT or TRACE requests.",
 		"Use another method. To reach a port of an app from your machine: `paas proxy PORT -a APP`"},
 	{"H-slow-body", "408: the client sent no request data for 55s.",

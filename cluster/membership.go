@@ -110,6 +110,8 @@ type Member struct {
 	// it sends requests to replicas of other hosts.
 	Server bool `json:"server,omitempty"`
 	Router bool `json:"router,omitempty"`
+	// Draining is Node.Draining. It makes the router fail the health checks of load balancers.
+	Draining bool `json:"draining,omitempty"`
 }
 
 // Member returns the node with the given ID, and whether there is one.
@@ -174,5 +176,5 @@ func (s *State) Roster() *Roster {
 
 // Member returns n's entry in the roster.
 func (n *Node) Member() Member {
-	return Member{ID: n.ID, Name: n.Name, Zone: n.Zone, Address: n.Address, Server: n.Server, Router: n.Router}
+	return Member{ID: n.ID, Name: n.Name, Zone: n.Zone, Address: n.Address, Server: n.Server, Router: n.Router, Draining: n.Draining}
 }

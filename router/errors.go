@@ -100,6 +100,9 @@ func (f failure) write(w http.ResponseWriter, r *http.Request, id string) {
 // answer returns the fields and the body of the failure's answer, in the form that the client
 // accepts. Nothing that the client sent is repeated.
 func (f failure) answer(accept, id string) (fields [][2]string, body []byte) {
+	if f.status == http.StatusOK {
+		return [][2]string{{"Content-Type", "text/plain; charset=utf-8"}, {"Content-Length", "3"}, {"Cache-Control", "no-store"}}, []byte("ok\n")
+	}
 	if f.own != "" && (strings.Contains(accept, "text/html") || !strings.Contains(accept, "json")) {
 		return [][2]string{{"Content-Type", "text/html; charset=utf-8"}, {"Content-Length", strconv.Itoa(len(f.own))}, {"Cache-Control", "no-store"},
 			{"X-Router-Error", f.code}, {"X-Request-Id", id}, {"Retry-After", f.retry}}, []byte(f.own)

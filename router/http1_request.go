@@ -27,6 +27,11 @@ func (s *http1Conn) exchange() (more bool) {
 			s.finish()
 		}
 	}()
+	if string(s.head.Target) == healthPath {
+		if f, own := r.checkHealth(ex, string(s.head.Method)); own {
+			return s.refuse(f)
+		}
+	}
 	if h := s.local(); h != nil {
 		w, ok := s.runHandler(h)
 		if !ok {

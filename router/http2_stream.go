@@ -243,6 +243,11 @@ func (st *stream) admit() (failure, bool) {
 	case !st.validHost:
 		return failBadRequest, false
 	}
+	if st.path == healthPath {
+		if f, own := st.conn.r.checkHealth(&st.ex, st.method); own {
+			return f, false
+		}
+	}
 	st.ex.length, st.ex.acceptsEvents = st.length, st.accept == eventStreamType
 	return st.conn.r.admit(&st.ex, st.method, st.conn.sni)
 }

@@ -85,6 +85,7 @@ type Router struct {
 	dir           *statedir.Dir
 	certs         *certs.Manager
 	counters      counters
+	health        health
 	active        sync.WaitGroup // connections of clients
 	replicas      *upstream.Set
 	clock         *socket.Sweeper

@@ -106,11 +106,12 @@ func (l *lifecycle) run(ctx context.Context, a *agent.Agent, serve func(ctx cont
 		select {
 		case <-running.Done():
 		case <-ctx.Done():
-			if l.in.Env("NOTIFY_SOCKET") != "" && service.Restarting(running) {
+			if a.Withdraw(running); l.in.Env("NOTIFY_SOCKET") != "" && service.Restarting(running) {
 				a.AnnounceRestart(running)
 			}
 		case <-l.upgrader.Restart():
 			upgrading = true
+			a.Withdraw(running)
 			time.AfterFunc(stopLimit, func() { // the service manager's own limit does not apply
 				l.log.Error("the node did not stop in time for its upgrade")
 				os.Exit(display.ExitFailed)

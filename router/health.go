@@ -1,0 +1,105 @@
+package router
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"paas/internal/wait"
+)
+
+const (
+	// healthPath is where load balancers check the router, on any host name that is no app's.
+	healthPath = "/healthz"
+	// failedChecks is how many checks in a row must fail for HAProxy and most clouds to avoid a server.
+	failedChecks = 3
+	// maxWithdrawal limits Withdraw. With the announcement of a restart and Limits.Shutdown, it must fit into the 45 s
+	// that systemd allows.
+	maxWithdrawal = 15 * time.Second
+	// A client counts as a load balancer while its checks are less than maxCheckInterval apart.
+	maxCheckInterval = 35 * time.Second
+	maxCheckers      = 64
+)
+
+var (
+	healthy      = failure{status: http.StatusOK}
+	failNoRoutes = failure{status: http.StatusServiceUnavailable, code: "H-unready", title: "The router is not ready",
+		text: "It has not received any routes yet.", advice: "Check its connection to the servers with", run: "paas nodes"}
+	failWithdrawn = failure{status: http.StatusServiceUnavailable, code: "H-unready", title: "The router is not ready",
+		text: "Its node is draining or about to stop.", advice: "Check the node with", run: "paas nodes"}
+)
+
+// health is what a router tells load balancers, and what it knows about them. It is safe for concurrent use.
+type health struct {
+	draining, stopping atomic.Bool
+
+	mu       sync.Mutex
+	checkers map[checker]checks // guarded by mu
+}
+
+// A checker is one port of the router, as one client sees it.
+type checker struct{ client, scheme string }
+
+type checks struct {
+	last     time.Time
+	interval time.Duration // between the last two; 0 after the first
+}
+
+func (h *health) record(c checker, now time.Time) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	maps.DeleteFunc(h.checkers, func(_ checker, x checks) bool { return now.Sub(x.last) > maxCheckInterval })
+	switch before, known := h.checkers[c]; {
+	case known:
+		h.checkers[c] = checks{now, now.Sub(before.last)}
+	case h.checkers == nil:
+		h.checkers = map[checker]checks{c: {last: now}}
+	case len(h.checkers) < maxCheckers:
+		h.checkers[c] = checks{last: now}
+	}
+}
+
+// noticeTime returns how long the slowest load balancer needs to notice a failure, or 0 if there is none.
+func (h *health) noticeTime(now time.Time) (d time.Duration) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, x := range h.checkers {
+		if x.interval > 0 && now.Sub(x.last) <= maxCheckInterval {
+			d = max(d, failedChecks*x.interval+time.Second)
+		}
+	}
+	return min(d, maxWithdrawal)
+}
+
+// checkHealth returns the response to a request for healthPath, or false if an app or the dashboard has to serve it.
+func (r *Router) checkHealth(ex *exchange, method string) (failure, bool) {
+	t := r.table.Load()
+	rt := t.route(ex.host)
+	if rt != nil && rt.App != "" || method != http.MethodGet && method != http.MethodHead {
+		return failure{}, false
+	}
+	r.health.record(checker{ex.client, ex.scheme}, time.Now())
+	switch {
+	case r.health.draining.Load() || r.health.stopping.Load():
+		return failWithdrawn, true
+	case t.source.Index == 0:
+		return failNoRoutes, true
+	}
+	return healthy, rt == nil || ex.scheme != "https" // the dashboard has this path too
+}
+
+// SetDraining makes health checks fail, or pass again. The router serves all other requests in either case.
+func (r *Router) SetDraining(draining bool) { r.health.draining.Store(draining) }
+
+// Withdraw makes health checks fail for good, and waits until load balancers have had the time to notice, or ctx ends. It
+// returns at once if none checks this router.
+func (r *Router) Withdraw(ctx context.Context) {
+	r.health.stopping.Store(true)
+	if d := r.health.noticeTime(time.Now()); d > 0 {
+		r.log.Info("waiting for load balancers to notice the stop", "took", d)
+		_ = wait.Sleep(ctx, d) // the router stops in either case
+	}
+}
