@@ -37,7 +37,7 @@ func TestFaultAFrozenReplicaIsReplacedAndASlowOneIsNot(t *testing.T) {
 	defer visitors.Wait()
 	visitors.Go(func() { h.visitEachApp(3*time.Minute, 10*time.Second) })
 
-	h.prints("not responding", "status", "-a", "frozen")
+	h.prints("not-responding", "status", "-a", "frozen")
 	for _, app := range []string{"frozen", "stuck"} {
 		h.awaitTrue("the replica of "+app+" is replaced", 90*time.Second-time.Since(frozenAt), func() bool {
 			return h.containers(app) != before[app] && strings.Contains(h.told("ps", "-a", app), "healthy")

@@ -41,7 +41,7 @@ says 'never replaces' paas volumes restore photos --in-place --yes
 
 # Without the disk, or with a link in place of the directory, the app waits.
 paas ps stop
-umount big
+eventually umount big # the node opens the directory once more after the stop
 mkdir big/photos
 paas ps start --detach
 eventually says 'is not mounted' paas ps
