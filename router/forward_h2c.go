@@ -21,6 +21,7 @@ import (
 // h2cReply is a response from a replica that speaks HTTP/2, such as a gRPC server. net/http implements the protocol.
 type h2cReply struct {
 	resp    *http.Response
+	replica *upstream.Replica
 	cancel  context.CancelFunc
 	head    wire.Head
 	buf     []byte
@@ -56,7 +57,7 @@ func diedWithRequest(q *request, err error) bool {
 // sendStream sends a request on a new stream. reused reports whether the connection had served other requests.
 func (r *Router) sendStream(ex *exchange, up *upstream.Replica, q *request) (a reply, reused bool, err error) {
 	ctx, cancel := context.WithCancel(context.Background())
-	f := &h2cReply{cancel: cancel, buffers: &r.lend}
+	f := &h2cReply{replica: up, cancel: cancel, buffers: &r.lend}
 	early := interimRelay{forward: q.client.sendInterim}
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GotConn: func(c httptrace.GotConnInfo) { reused = c.Reused },
@@ -144,6 +145,7 @@ func (f *h2cReply) Part(wait bool) (data []byte, done bool, err error) {
 	if err != nil && !f.ended {
 		return nil, false, err
 	}
+	f.replica.NoteTransfer()
 	return f.buf[:n], f.ended, nil
 }
 

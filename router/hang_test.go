@@ -60,10 +60,17 @@ func taking(d time.Duration, but ...string) rawApp {
 
 func TestOnlyAReplicaWithoutSignsOfLifeIsHung(t *testing.T) {
 	download := func(c net.Conn, _ *http.Request, sleep func(time.Duration)) {
-		for range 20 {
+		for range 26 {
 			_, _ = io.WriteString(c, rawHead)
 			sleep(10 * time.Second)
 		}
+	}
+	// Behind nginx, a client that has left gets no response, and a probe waits in the app's long queue.
+	overloaded := func(c net.Conn, r *http.Request, sleep func(time.Duration)) {
+		if r.RequestURI == "/page" {
+			sleep(time.Hour)
+		}
+		taking(150*time.Second, "*")(c, r, sleep)
 	}
 	for name, tt := range map[string]struct {
 		workers int
@@ -71,9 +78,10 @@ func TestOnlyAReplicaWithoutSignsOfLifeIsHung(t *testing.T) {
 		hungAt  int // in seconds; 0 is never
 	}{
 		"frozen":                      {100, taking(time.Hour), 30},
-		"frozen behind a live server": {100, taking(time.Hour, "*"), 39},
+		"frozen behind a live server": {100, taking(time.Hour, "*"), 219},
 		"slow":                        {100, taking(25 * time.Second), 0},
 		"slow behind a fast server":   {100, taking(25*time.Second, "*"), 0},
+		"overloaded behind a server":  {100, overloaded, 0},
 		"slow with a growing queue":   {1, taking(25 * time.Second), 0},
 		"long polling":                {100, taking(time.Hour, "*", "/"), 0},
 		"ignores unknown paths":       {100, taking(time.Hour, "/"), 0},
@@ -85,7 +93,7 @@ func TestOnlyAReplicaWithoutSignsOfLifeIsHung(t *testing.T) {
 				var clients sync.WaitGroup
 				defer clients.Wait()
 				c := b.client(t, "h2")
-				for second := range 180 {
+				for second := range 240 {
 					if second%10 == 0 {
 						clients.Go(func() { _, _ = fetchAll(c, "https://a.localhost/page") })
 					}
@@ -112,7 +120,7 @@ func TestAReplicaThatOnlyRespondsToPingsRecoversWithItsApp(t *testing.T) {
 		for _, want := range []int{1, 0, 0, 0} {
 			time.Sleep(20 * time.Second)
 			synctest.Wait()
-			if s := b.r.Status(); len(s.Hung) != want || len(s.Silent) != want {
+			if s := b.r.Status(); len(s.Hung) > 0 || len(s.Silent) != want {
 				t.Fatalf("%s before the thaw: %+v", time.Until(thaw), s)
 			}
 		}

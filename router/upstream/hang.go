@@ -18,6 +18,9 @@ const (
 	lateTime = 30 * time.Minute
 	// probeTime is how long a replica that responds to pings, but to nothing else, may take for "/".
 	probeTime = 10 * time.Second
+	// stuckTime is how much longer such a replica may take until it counts as hung. A server such as nginx drops the
+	// late responses of a busy app, so only the probe can show that its queue moves.
+	stuckTime = 3 * time.Minute
 	// maxAbandoned limits the connections that wait for such a request, for each replica.
 	maxAbandoned = 128
 )
@@ -38,6 +41,7 @@ type hang struct {
 	pingedAt    time.Time
 	probedSince int64 // the silence.since during which "/" was requested
 	stuckSince  int64 // the owedSince during which "/" got no response
+	stuckAt     time.Time
 }
 
 // Hung reports whether u, which is Silent, has shown no sign of life for longer than a request may take.
@@ -80,7 +84,7 @@ func (s *Set) probe(ctx context.Context, u *Replica, open *sync.WaitGroup) {
 	u.pingedAt = time.Now()
 	if !s.awaitPing(ctx, u, "/", probeTime, open) && u.owedSince.Load() == owed && u.owes(time.Now()) {
 		u.since.Store(owed)
-		u.probedSince, u.stuckSince = owed, owed
+		u.probedSince, u.stuckSince, u.stuckAt = owed, owed, time.Now()
 		s.ejectSilent(u)
 	}
 }
@@ -88,7 +92,8 @@ func (s *Set) probe(ctx context.Context, u *Replica, open *sync.WaitGroup) {
 // judgeHang updates Hung after a ping.
 func (u *Replica) judgeHang(now time.Time) {
 	since := u.since.Load()
-	if !u.overdue(now) || u.probedSince != since || u.host != nil && u.host.out.Load() {
+	queued := u.stuckSince == since && now.Sub(u.stuckAt) < stuckTime
+	if !u.overdue(now) || u.probedSince != since || queued || u.host != nil && u.host.out.Load() {
 		since = 0
 	}
 	if u.hungSince.Swap(since) != since {

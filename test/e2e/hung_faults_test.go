@@ -35,11 +35,12 @@ func TestFaultAFrozenReplicaIsReplacedAndASlowOneIsNot(t *testing.T) {
 	frozenAt := time.Now()
 	var visitors sync.WaitGroup
 	defer visitors.Wait()
-	visitors.Go(func() { h.visitEachApp(3*time.Minute, 10*time.Second) })
+	visitors.Go(func() { h.visitEachApp(270*time.Second, 10*time.Second) })
 
 	h.prints("not-responding", "status", "-a", "frozen")
+	limits := map[string]time.Duration{"frozen": 90 * time.Second, "stuck": 5 * time.Minute}
 	for _, app := range []string{"frozen", "stuck"} {
-		h.awaitTrue("the replica of "+app+" is replaced", 90*time.Second-time.Since(frozenAt), func() bool {
+		h.awaitTrue("the replica of "+app+" is replaced", limits[app]-time.Since(frozenAt), func() bool {
 			return h.containers(app) != before[app] && strings.Contains(h.told("ps", "-a", app), "healthy")
 		})
 		h.serves("https://"+app+".localhost/", "ok")
