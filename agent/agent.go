@@ -78,6 +78,8 @@ type Agent struct {
 	mirror       *images.Mirror            // nil without Apps, and where a server has a registry
 	port         atomic.Pointer[mesh.Port] // nil until Run, and without Config.Listener
 
+	rosterChanged chan struct{} // capacity 1; read by followDrain
+
 	ready     chan struct{} // closed by Run, see Ready
 	met       chan struct{} // closed by the first welcome
 	connected sync.Once     // closes met
@@ -97,7 +99,8 @@ func New(c Config) (*Agent, error) {
 	}
 	me := c.Node()
 	a := &Agent{config: c, certificates: &newestSession{}, ready: make(chan struct{}), met: make(chan struct{}), settled: make(chan struct{}),
-		log: cmp.Or(c.Logger, slog.New(slog.DiscardHandler)).With("component", "agent", "node", me.ID)}
+		rosterChanged: make(chan struct{}, 1),
+		log:           cmp.Or(c.Logger, slog.New(slog.DiscardHandler)).With("component", "agent", "node", me.ID)}
 	if err := a.open(); err != nil {
 		if a.claim != nil {
 			a.claim.Release()
@@ -140,7 +143,6 @@ func (a *Agent) open() (err error) {
 			return errors.Join(err, a.closeMirror(), a.memory.close())
 		}
 	}
-	a.followDrain()
 	a.meter, a.calls = a.newMeter(), a.newCalls()
 	return nil
 }
@@ -264,6 +266,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	}
 	if a.router != nil {
 		g.Go(func() error { return a.router.Run(ctx) })
+		g.Go(func() error { return a.followDrain(ctx) })
 	}
 	if a.caller != nil {
 		g.Go(func() error { return a.caller.run(ctx) })

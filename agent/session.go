@@ -215,7 +215,7 @@ func (a *Agent) welcome(w mesh.Welcome) {
 func (a *Agent) desired(d mesh.Desired) {
 	if d.Roster != nil {
 		roster := a.hosts.update(d.Roster)
-		a.followDrain()
+		wait.Notify(a.rosterChanged)
 		if port := a.port.Load(); port != nil {
 			port.Expel() // whoever is removed now
 		}

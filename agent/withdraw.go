@@ -2,33 +2,72 @@ package agent
 
 import (
 	"context"
-	"slices"
+	"time"
 
 	"paas/cluster"
+)
+
+const (
+	// routerProbeTime limits the search for another router, and maxProbedRouters the connections for it.
+	routerProbeTime  = time.Second
+	maxProbedRouters = 16
+	// drainInterval is the time between two such searches on a draining node.
+	drainInterval = 2 * time.Second
 )
 
 // Withdraw sends the traffic of load balancers to other routers, and returns when they have had the time to follow. Call
 // it while Run is running, before the node stops.
 func (a *Agent) Withdraw(ctx context.Context) {
-	if a.router != nil && hasOtherRouter(a.hosts.now(), a.config.Node().ID) {
+	if a.router != nil && a.reachesOtherRouter(ctx) {
 		a.router.Withdraw(ctx)
 	}
 }
 
-// followDrain tells the router whether load balancers should avoid it.
-func (a *Agent) followDrain() {
-	if a.router != nil {
-		a.router.SetDraining(drainsTraffic(a.hosts.now(), a.config.Node().ID))
+// followDrain tells the router whether load balancers should avoid it, until ctx ends.
+func (a *Agent) followDrain(ctx context.Context) error {
+	for ctx.Err() == nil {
+		var again <-chan time.Time
+		self, _ := a.hosts.member(a.config.Node().ID)
+		if a.router.SetDraining(self.Draining && a.reachesOtherRouter(ctx)); self.Draining {
+			again = time.After(drainInterval)
+		}
+		select {
+		case <-a.rosterChanged:
+		case <-again:
+		case <-ctx.Done():
+		}
 	}
+	return nil
 }
 
-func drainsTraffic(r *cluster.Roster, self cluster.NodeID) bool {
-	m, _ := r.Member(self)
-	return m.Draining && hasOtherRouter(r, self)
+func (a *Agent) reachesOtherRouter(ctx context.Context) bool {
+	return anyOtherRouter(ctx, a.hosts.now(), a.config.Node().ID, func(ctx context.Context, id cluster.NodeID) bool {
+		conn, err := a.tunnelDialer.Probe(ctx, id)
+		if err == nil {
+			_ = conn.Close() // it carried nothing
+		}
+		return err == nil
+	})
 }
 
-// hasOtherRouter reports whether a load balancer has an alternative to self. Without one, a failing health check would
+// anyOtherRouter reports whether a load balancer has an alternative to self. Without one, a failing health check would
 // only turn visitors away.
-func hasOtherRouter(r *cluster.Roster, self cluster.NodeID) bool {
-	return slices.ContainsFunc(r.Members, func(m cluster.Member) bool { return m.Router && !m.Draining && m.ID != self })
+func anyOtherRouter(ctx context.Context, r *cluster.Roster, self cluster.NodeID, responds func(context.Context, cluster.NodeID) bool) bool {
+	ctx, cancel := context.WithTimeout(ctx, routerProbeTime)
+	defer cancel()
+	results, probes := make(chan bool, maxProbedRouters), 0
+	for _, m := range r.Members {
+		if m.Router && !m.Draining && m.ID != self && probes < maxProbedRouters {
+			probes++
+			go func() { results <- responds(ctx, m.ID) }()
+		}
+	}
+	found := false
+	for range probes {
+		if <-results {
+			found = true
+			cancel()
+		}
+	}
+	return found
 }

@@ -73,6 +73,9 @@ func rosterDigest(r *cluster.Roster) []byte {
 			b = append(binary.AppendUvarint(b, uint64(len(field))), field...)
 		}
 		b = strconv.AppendBool(strconv.AppendBool(b, m.Server), m.Router)
+		if m.Draining { // otherwise the digest is that of released agents
+			b = append(b, 'd')
+		}
 		if len(b) >= 16*sha256.BlockSize { // short writes are slow
 			digest.Write(b)
 			b = b[:0]
