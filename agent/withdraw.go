@@ -9,10 +9,13 @@ import (
 
 const (
 	// routerProbeTime limits the search for another router, and maxProbedRouters the connections for it.
-	routerProbeTime  = time.Second
+	routerProbeTime  = 2 * time.Second
 	maxProbedRouters = 16
 	// drainInterval is the time between two such searches on a draining node.
 	drainInterval = 2 * time.Second
+	// maxMisses is how many searches in a row must fail until a draining router takes traffic again. One slow search would
+	// otherwise let a check pass, after which a load balancer counts its failures from the start.
+	maxMisses = 3
 )
 
 // Withdraw sends the traffic of load balancers to other routers, and returns when they have had the time to follow. Call
@@ -25,11 +28,15 @@ func (a *Agent) Withdraw(ctx context.Context) {
 
 // followDrain tells the router whether load balancers should avoid it, until ctx ends.
 func (a *Agent) followDrain(ctx context.Context) error {
-	for ctx.Err() == nil {
+	for misses := 0; ctx.Err() == nil; {
 		var again <-chan time.Time
 		self, _ := a.hosts.member(a.config.Node().ID)
-		if a.router.SetDraining(self.Draining && a.reachesOtherRouter(ctx)); self.Draining {
+		alone := misses >= maxMisses || len(otherRouters(a.hosts.now(), self.ID)) == 0
+		if a.router.SetDraining(self.Draining && !alone); self.Draining {
 			again = time.After(drainInterval)
+		}
+		if misses++; !self.Draining || a.reachesOtherRouter(ctx) {
+			misses = 0
 		}
 		select {
 		case <-a.rosterChanged:
@@ -55,19 +62,27 @@ func (a *Agent) reachesOtherRouter(ctx context.Context) bool {
 func anyOtherRouter(ctx context.Context, r *cluster.Roster, self cluster.NodeID, responds func(context.Context, cluster.NodeID) bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, routerProbeTime)
 	defer cancel()
-	results, probes := make(chan bool, maxProbedRouters), 0
-	for _, m := range r.Members {
-		if m.Router && !m.Draining && m.ID != self && probes < maxProbedRouters {
-			probes++
-			go func() { results <- responds(ctx, m.ID) }()
-		}
+	others := otherRouters(r, self)
+	results := make(chan bool, len(others))
+	for _, id := range others {
+		go func() { results <- responds(ctx, id) }()
 	}
 	found := false
-	for range probes {
+	for range others {
 		if <-results {
 			found = true
 			cancel()
 		}
 	}
 	return found
+}
+
+// otherRouters returns up to maxProbedRouters routers besides self that are not draining.
+func otherRouters(r *cluster.Roster, self cluster.NodeID) (ids []cluster.NodeID) {
+	for _, m := range r.Members {
+		if m.Router && !m.Draining && m.ID != self && len(ids) < maxProbedRouters {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
 }

@@ -16,7 +16,7 @@ const (
 	healthPath = "/healthz"
 	// failedChecks is how many checks in a row must fail for HAProxy and most clouds to avoid a server.
 	failedChecks = 3
-	// maxWithdrawal limits Withdraw. systemd allows 45 s for a stop, whose other steps can take 31 s.
+	// maxWithdrawal limits Withdraw. systemd allows 45 s for a stop, whose other steps can take 32 s.
 	maxWithdrawal = 13 * time.Second
 	// A client counts as a load balancer while its checks are less than maxCheckInterval apart.
 	maxCheckInterval = 35 * time.Second

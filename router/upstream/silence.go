@@ -107,7 +107,7 @@ func (s *Set) suspects(now time.Time) (out []*Replica) {
 }
 
 // ping asks u for nothing: "OPTIONS *" is what RFC 9110, 9.3.7, has for that, and
-// servers answer it, well or badly, without the app's doing. Any answer ends the
+// servers answer it, well or badly, without the app's doing. Any response ends the
 // silence, but does not show that the app works; see hang.owedSince.
 //
 // An unanswered ping stays open, and the next one is sent only after pingInterval. More would lengthen the queue of a busy
