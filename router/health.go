@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/internal/wait"
+	"paas/router/socket"
 )
 
 const (
@@ -34,9 +35,12 @@ var (
 // health is what a router tells load balancers, and what it knows about them. It is safe for concurrent use.
 type health struct {
 	draining, stopping atomic.Bool
+	// shedding is set once load balancers have noticed a drain. Clients then lose their connections, and reconnect elsewhere.
+	shedding atomic.Bool
 
-	mu       sync.Mutex
-	checkers map[checker]checks // guarded by mu
+	mu        sync.Mutex
+	checkers  map[checker]checks // guarded by mu
+	drainedAt time.Time          // likewise
 }
 
 // A checker is one port of the router, as one client sees it.
@@ -90,8 +94,26 @@ func (r *Router) checkHealth(ex *exchange, method string) (failure, bool) {
 	return healthy, rt == nil || ex.scheme != "https" // the dashboard has this path too
 }
 
-// SetDraining makes health checks fail, or pass again. The router serves all other requests in either case.
-func (r *Router) SetDraining(draining bool) { r.health.draining.Store(draining) }
+// setDraining returns when the current drain began.
+func (h *health) setDraining(draining bool, now time.Time) time.Time {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if !h.draining.Swap(draining) {
+		h.drainedAt = now
+	}
+	return h.drainedAt
+}
+
+// SetDraining makes health checks fail, or pass again. The router serves all other requests in either case. Repeat the call
+// during a drain: the first one after load balancers have noticed it closes the connections that clients keep open.
+func (r *Router) SetDraining(draining bool) {
+	now := time.Now()
+	since, notice := r.health.setDraining(draining, now), r.health.noticeTime(now)
+	shed := draining && (r.health.shedding.Load() || notice > 0 && now.Sub(since) >= notice)
+	if was := r.health.shedding.Swap(shed); shed && !was {
+		r.clock.Each(socket.Client.Drain)
+	}
+}
 
 // Withdraw makes health checks fail for good, and waits until load balancers have had the time to notice, or ctx ends. It
 // returns at once if none checks this router.

@@ -87,3 +87,26 @@ func TestAStopWaitsOnlyAsLongAsLoadBalancersNeed(t *testing.T) {
 		})
 	}
 }
+
+func TestADrainMovesKeptConnectionsOnlyBehindALoadBalancer(t *testing.T) {
+	for _, proto := range []string{"http/1.1", "h2"} {
+		for _, checks := range []int{0, 3} {
+			inBubble(t, say("app"), func(t *testing.T, b *bubble) {
+				for range checks {
+					b.r.health.record(checker{client: "10.0.0.9"}, time.Now())
+					time.Sleep(2 * time.Second)
+				}
+				c := b.client(t, proto)
+				for second := 0; second <= 8; second += 2 {
+					b.r.SetDraining(true)
+					time.Sleep(time.Second)
+					get(t, c, "https://a.localhost/")
+					time.Sleep(time.Second)
+					if moved := len(b.clients) > 1; moved != (checks > 0 && second == 8) {
+						t.Errorf("%s, %d checks: %d connections after %d s", proto, checks, len(b.clients), second)
+					}
+				}
+			})
+		}
+	}
+}

@@ -51,7 +51,7 @@ func (s *http1Conn) sendInterim(h *wire.Head) {
 
 // keepAlive reports whether both the client and the router want to keep the connection after this request.
 func (s *http1Conn) keepAlive() bool {
-	return s.head.KeepAlive() && !s.head.Upgrades && !s.r.clock.Draining()
+	return s.head.KeepAlive() && !s.head.Upgrades && !s.r.clock.Draining() && !s.r.health.shedding.Load()
 }
 
 // appendHead appends the response head for the client.

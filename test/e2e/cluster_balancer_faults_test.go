@@ -66,7 +66,7 @@ func TestFaultClusterBehindALoadBalancer(t *testing.T) {
 	rebooted, drained := f.members[1], f.members[2]
 	f.must(f.home, "nodes", "drain", drained.name, "--watch")
 	mark := visitors.mark()
-	f.await("HAProxy has checked 3 times", time.Minute, func() string { return visitors.atLeast(mark, 150) })
+	f.await("HAProxy and kept connections have moved", time.Minute, func() string { return visitors.atLeast(mark, 15*20) })
 	drained.powerOff()
 	mark = visitors.mark()
 	f.await("visitors continue", time.Minute, func() string { return visitors.atLeast(mark, 60) })
