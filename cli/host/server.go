@@ -106,7 +106,9 @@ func serveHost(ctx context.Context, in *command.Invocation, cfg server.Config, r
 	}
 	return life.run(ctx, h.agent, func(ctx context.Context, ready func() error) error {
 		return h.run(ctx, func(ctx context.Context) error {
-			if err := printFirstLogin(ctx, in, h); err != nil {
+			if err := printFirstLogin(ctx, in, h); cluster.KindOf(err) == cluster.KindUnavailable { // its router must keep serving
+				life.log.Warn("first login not created; the next leader that starts prints one if it is needed", "err", err)
+			} else if err != nil {
 				return err
 			}
 			return ready()

@@ -49,6 +49,7 @@ func TestFaultClusterBehindALoadBalancer(t *testing.T) {
 		m.end(syscall.SIGTERM)
 		m.installProgram()
 		m.start()
+		f.exports(time.Minute)
 		f.allUp(time.Minute)
 	}
 	f.deployProbe("shop", 3)
