@@ -94,8 +94,8 @@ type AlertTarget struct {
 	Access    Secret    `json:"access"`
 	CreatedAt time.Time `json:"created_at"`
 	CreatedBy string    `json:"created_by"`
-	// Deploys adds a message for each successful deployment. DeploysNotified is the index of the last event that needs
-	// none any more.
+	// Deploys adds a message for each successful deployment. DeploysNotified is the last
+	// Deployment.SucceededIndex that needs none any more.
 	Deploys         bool   `json:"deploys,omitempty"`
 	DeploysNotified uint64 `json:"-" cbor:"deploys_notified,omitempty"`
 }

@@ -45,6 +45,8 @@ type Deployment struct {
 	SwapsData bool `json:"swaps_data,omitempty"`
 	// Runs are those of that DataRollback.
 	Runs []RunRef `json:"-" cbor:"runs,omitempty"`
+	// SucceededIndex is the Raft index at which it succeeded. It is 0 below LevelStoredFacts; see State.SuccessesSince.
+	SucceededIndex uint64 `json:"-" cbor:"succeeded_index,omitempty"`
 	// Index is the Raft index of the last change.
 	Index uint64 `json:"index"`
 }

@@ -84,7 +84,7 @@ const (
 	LevelPushChannels       = 6 // TargetTelegram, TargetNtfy and TargetHeartbeat
 	LevelRunNumbers         = 6 // a one-off command keeps its number until its allocation is removed
 	LevelSizes              = 6 // small default reservations, measured memory, CPU limits and swap
-	LevelStoredFacts        = 6 // App.VolumeResets and Deployment.TrafficChange; before, only events have them
+	LevelStoredFacts        = 6 // App.VolumeResets, and the TrafficChange and SucceededIndex of a Deployment
 	LevelTaskResults        = 6 // tasks have results, locks and uploads, and outlast a sign-out
 	LevelTickets            = 6 // a forwarded request commits only in the term of its store.Ticket
 )

@@ -111,6 +111,9 @@ func endDeployment(b By, d *cluster.Draft, x cluster.Deployment, state cluster.D
 		x.Failure = failure(state, why)
 	} else {
 		moveBranch(d, &x)
+		if d.State().Settings().FeatureLevel >= cluster.LevelStoredFacts {
+			x.SucceededIndex = d.State().Index()
+		}
 	}
 	d.PutDeployment(x)
 	endCanary(b, d, &x)

@@ -134,6 +134,7 @@ func (c RaiseFeatureLevel) apply(d *cluster.Draft) (Outcome, error) {
 		assignIssuers(d)
 		migrateTasks(d)
 		migrateResets(d)
+		d.MigrateSuccesses()
 		migrateOrigins(c.By, d)
 	}
 	c.event(d, cluster.Event{Action: "cluster.upgraded", Target: fmt.Sprint(c.Level), Text: fmt.Sprintf("all servers are upgraded: feature level %d", c.Level)})

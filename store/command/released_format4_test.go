@@ -51,8 +51,9 @@ var addedSinceFormat4 = map[string]string{
 	"cluster.Build.cause":              "it comes from FinishBuild.Cause",
 	"command.FinishBuild.Cause":        "Downgrade removes it",
 
-	"cluster.App.volume_resets":         "it is set from level 6 on",
-	"cluster.Deployment.traffic_change": "it is set from level 6 on",
+	"cluster.App.volume_resets":          "it is set from level 6 on",
+	"cluster.Deployment.traffic_change":  "it is set from level 6 on",
+	"cluster.Deployment.succeeded_index": "it is set from level 6 on",
 
 	"cluster.Build.resolved":      "its command needs level 6",
 	"cluster.Deployment.resolved": "its commands need level 6",

@@ -39,46 +39,32 @@ func deployFailed(st *cluster.State, app cluster.AppName) bool {
 	return open.Any()
 }
 
-// pendingDeploys returns the oldest successful deployments that t has yet to receive. It subscribes to the events
-// because they give each success a fixed position: a deployment's own index moves with later changes, which would repeat
-// the message. The content comes from the records of the release and the deployment.
+// pendingDeploys returns the oldest successful deployments that t has yet to receive.
 func pendingDeploys(st *cluster.State, t *cluster.AlertTarget, now time.Time) (all []notify.Deploy) {
 	if !t.Deploys {
 		return nil
 	}
-	for e := range st.EventsSince(t.DeploysNotified) {
-		if e.Action != "deployment.succeeded" {
-			continue
-		}
-		if len(all) >= maxDeploysPerMessage && e.Index > all[len(all)-1].Index { // one plan may end several
+	for _, x := range st.SuccessesSince(t.DeploysNotified) {
+		if len(all) >= maxDeploysPerMessage && x.SucceededIndex > all[len(all)-1].Index { // one plan may end several
 			break
 		}
-		app, err := st.App(st.CurrentName(e.App))
-		if err != nil || st.Temporary(app) || app.Service != nil || e.At.Before(app.CreatedAt) {
+		app := st.LookupApp(x.App)
+		r, err := st.Release(x.App, x.Release)
+		if app == nil || err != nil || st.Temporary(app) || app.Service != nil {
 			continue
 		}
-		problem, known := problemOf(st, app.Name, e.Target, now)
-		if !known { // a target receives all deployments of an index together
-			return slices.DeleteFunc(all, func(d notify.Deploy) bool { return d.Index == e.Index })
+		if awaitsFirstRequest(&x, now) { // a target receives all deployments of an index together
+			return slices.DeleteFunc(all, func(d notify.Deploy) bool { return d.Index == x.SucceededIndex })
 		}
-		for r := range st.Releases(app.Name) {
-			if r.Version.String() == e.Target {
-				all = append(all, notify.Deploy{Index: e.Index, App: app.Name, Release: r.Version,
-					Description: r.Description, Commit: r.Commit, By: r.CreatedBy, At: e.At, Problem: problem})
-			}
-		}
+		all = append(all, notify.Deploy{Index: x.SucceededIndex, App: app.Name, Release: r.Version,
+			Description: r.Description, Commit: r.Commit, By: r.CreatedBy, At: x.FinishedAt, Problem: x.Problem})
 	}
 	return all
 }
 
-// problemOf returns the Problem of a release's deployment. It is not known while the first request may be in progress.
-func problemOf(st *cluster.State, app cluster.AppName, release string, now time.Time) (problem string, known bool) {
-	for d := range st.Deployments(app) {
-		if d.From == 0 && d.Release.String() == release {
-			return d.Problem, d.Problem != "" || now.Sub(d.FinishedAt).Abs() >= cluster.FirstRequestTime
-		}
-	}
-	return "", true
+// awaitsFirstRequest reports whether a successful deployment may still get a Problem.
+func awaitsFirstRequest(x *cluster.Deployment, now time.Time) bool {
+	return x.From == 0 && x.Problem == "" && now.Sub(x.FinishedAt).Abs() < cluster.FirstRequestTime
 }
 
 // withDeployTargets adds an empty notification for each further target that has pending deployments.

@@ -125,3 +125,44 @@ func TestFirstDeployIsSentWithTheResultOfItsFirstRequest(t *testing.T) {
 		t.Errorf("with a problem: %+v", got)
 	}
 }
+
+func TestPendingDeployOutlastsAnUpgradeAndItsEvent(t *testing.T) {
+	p, target := controltest.New(t), &cluster.AlertTarget{Deploys: true}
+	older := p.Store.State().Draft(p.Store.State().Index())
+	settings := *older.State().Settings()
+	settings.FeatureLevel = cluster.LevelStoredFacts - 1
+	older.PutSettings(settings)
+	st, by := older.State(), control.Platform()
+	apply := func(c command.Command) command.Outcome {
+		t.Helper()
+		next, out, err := command.Apply(st, st.Index()+1, c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		st = next
+		return out
+	}
+	deploy := func() {
+		t.Helper()
+		out := apply(command.CreateRelease{By: by, App: "blog", Description: "Deploy",
+			Processes: map[cluster.ProcessType]cluster.Process{"web": {}},
+			Image:     cluster.Image{Repository: "blog", Digest: "sha256:" + strings.Repeat("0", 64)}})
+		apply(command.ApplyPlan{By: by,
+			Plan: cluster.Plan{Deployments: []cluster.DeploymentUpdate{{ID: out.Deployment, State: cluster.DeploymentSucceeded}}}})
+	}
+	want := func(when string, n int) {
+		t.Helper()
+		if got := pendingDeploys(st, target, by.At.Add(time.Minute)); len(got) != n || got[n-1].Release != cluster.ReleaseVersion(n) {
+			t.Fatalf("%s: %+v", when, got)
+		}
+	}
+	apply(command.CreateApp{By: by, Name: "blog"})
+	deploy()
+	want("before the upgrade", 1)
+	apply(command.RaiseFeatureLevel{By: by, Level: cluster.FeatureLevel})
+	deploy()
+	for range cluster.KeptEvents {
+		apply(command.Audit{By: by, Action: "disk.freed", Text: "caches were deleted"})
+	}
+	want("after the events are gone", 2)
+}
