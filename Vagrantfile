@@ -4,7 +4,7 @@
 #   NODES=5 ZONES=2 AGENTS=2 vagrant up
 #
 # scripts/vagrant sets each machine up with "paas install", logs you in as the context "vagrant", and deploys a sample.
-# Use the same variables for all vagrant commands:
+# Apps are at the floating address NETWORK.10. Use the same variables for all vagrant commands:
 #
 #   NODES    servers (3)               MEMORY   MiB per machine (768)
 #   AGENTS   additional agents (0)     BOX      a box with Debian, Ubuntu or Fedora
@@ -58,7 +58,7 @@ Vagrant.configure("2") do |config|
           CONFIG
           script = File.join(__dir__, "scripts", "vagrant")
           steps = [[i.zero? ? "first" : role, ssh_config.to_s, address, zones[i % zones.size]]]
-          steps << ["sample", "#{network}.11", "node#{servers}"] if i == machines.size - 1
+          steps << ["sample", address, "node1"] if i == machines.size - 1
           steps.each do |step|
             system(Vagrant.original_env, script, *step) or
               abort "Setting up #{name} failed. To try again: vagrant provision #{name}"

@@ -19,6 +19,7 @@ import (
 	"paas/agent/carrier"
 	"paas/agent/diskcheck"
 	"paas/agent/engine"
+	"paas/agent/floating"
 	"paas/agent/gateway"
 	"paas/agent/hostcheck"
 	"paas/agent/hostfirewall"
@@ -62,6 +63,7 @@ type Agent struct {
 	disks        *diskcheck.Checker
 	retention    *images.Retention // nil without a mirror
 	router       *router.Router    // nil without one
+	keeper       *floating.Keeper  // nil without a router
 	certificates *newestSession
 	life         string // of this process
 	fenced       atomic.Bool
@@ -78,7 +80,9 @@ type Agent struct {
 	mirror       *images.Mirror            // nil without Apps, and where a server has a registry
 	port         atomic.Pointer[mesh.Port] // nil until Run, and without Config.Listener
 
-	rosterChanged chan struct{} // capacity 1; read by followDrain
+	rosterChanged chan struct{}                       // capacity 1; read by followDrain
+	entryChanged  chan struct{}                       // capacity 1; read by report
+	reportedEntry atomic.Pointer[cluster.RouterEntry] // nil until a router has reported
 
 	ready     chan struct{} // closed by Run, see Ready
 	met       chan struct{} // closed by the first welcome
@@ -99,8 +103,8 @@ func New(c Config) (*Agent, error) {
 	}
 	me := c.Node()
 	a := &Agent{config: c, certificates: &newestSession{}, ready: make(chan struct{}), met: make(chan struct{}), settled: make(chan struct{}),
-		rosterChanged: make(chan struct{}, 1),
-		log:           cmp.Or(c.Logger, slog.New(slog.DiscardHandler)).With("component", "agent", "node", me.ID)}
+		rosterChanged: make(chan struct{}, 1), entryChanged: make(chan struct{}, 1),
+		log: cmp.Or(c.Logger, slog.New(slog.DiscardHandler)).With("component", "agent", "node", me.ID)}
 	if err := a.open(); err != nil {
 		if a.claim != nil {
 			a.claim.Release()
@@ -142,6 +146,7 @@ func (a *Agent) open() (err error) {
 		if a.router, err = router.New(a.routerConfig()); err != nil {
 			return errors.Join(err, a.closeMirror(), a.memory.close())
 		}
+		a.keeper = a.newKeeper()
 	}
 	a.meter, a.calls = a.newMeter(), a.newCalls()
 	return nil
@@ -267,6 +272,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	if a.router != nil {
 		g.Go(func() error { return a.router.Run(ctx) })
 		g.Go(func() error { return a.followDrain(ctx) })
+		g.Go(func() error { return a.keeper.Run(ctx) })
 	}
 	if a.caller != nil {
 		g.Go(func() error { return a.caller.run(ctx) })

@@ -85,6 +85,10 @@ type RouterConfig struct {
 	Trusted     router.Proxies // in front of the router
 	// PlainLoopback serves private names without TLS on loopback connections.
 	PlainLoopback bool
+	// PublicIPs are those of cluster.Node.
+	PublicIPs []string
+	// FloatingHook is the program that routes a cloud's floating IP to this host, or "".
+	FloatingHook string
 	// Listen opens HTTP and HTTPS; nil means net.Listen.
 	Listen func(network, address string) (net.Listener, error)
 }

@@ -51,6 +51,7 @@ var (
 	bucketTold     = []byte("told")     // what a server said last: the keys below
 	bucketObserved = []byte("observed") // by allocation
 	keyAssignments = []byte("assignments")
+	keyFloating    = []byte("floating")
 	keyRegistry    = []byte("registry")
 	keyRoster      = []byte("roster")
 	keySpares      = []byte("spares")
@@ -160,6 +161,16 @@ func (m *memory) roster() (*cluster.Roster, error) {
 }
 
 func (m *memory) saveRoster(r *cluster.Roster) error { return m.put(bucketTold, keyRoster, r) }
+
+// floating returns the setting floating-address, or "" if none was saved.
+func (m *memory) floating() (addresses string, err error) {
+	_, err = m.told(keyFloating, &addresses)
+	return addresses, err
+}
+
+func (m *memory) saveFloating(addresses string) error {
+	return m.put(bucketTold, keyFloating, addresses)
+}
 
 // spared is what was known of images that nothing uses; nothing if none ever was.
 func (m *memory) spared() (s images.Unused, err error) {

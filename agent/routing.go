@@ -172,5 +172,6 @@ func (a *Agent) openTunnels() {
 	a.tunnelDialer = tunnel.NewDialer(a.dialer.Dial)
 	a.tunnels = tunnel.NewServer(tunnel.Config{
 		Member: a.hosts.member, Confirm: confirm, Gateway: a.gateway, MaxOpen: tunnel.MaxOpenFor(hostMemory()), Logger: a.log,
+		Adverts: a.serveAdverts,
 	})
 }

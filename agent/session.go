@@ -161,6 +161,7 @@ func (a *Agent) heartbeat() mesh.Heartbeat {
 	if a.routed.Load() {
 		a.router.ConfirmRoutes()
 	}
+	a.noticeEntry()
 	return mesh.Heartbeat{Space: a.space.last(), Fetching: a.board.TakeFetching(), Usage: a.meter.TakeUsage(), Readings: a.meter.TakeSamples(),
 		Volumes: a.inventory.Take()}
 }
@@ -196,6 +197,9 @@ func (a *Agent) hello(ctx context.Context) mesh.Hello {
 	c, me := a.config, a.config.Node()
 	n := cluster.Node{ID: me.ID, Name: c.Name, Zone: c.Zone, Version: c.Version, FeatureLevel: cluster.FeatureLevel, Labels: maps.Clone(c.Labels),
 		Address: c.Address, Apps: c.Apps, Router: a.router != nil, Server: me.Role == identity.RoleServer}
+	if c.Router != nil {
+		n.PublicIPs = c.Router.PublicIPs
+	}
 	info := a.engineInfo(ctx)
 	n.DockerVersion, n.Arch = info.Version, info.Arch
 	n.MemoryBytes, n.CPUMilli = c.Share.capacity(info.MemoryBytes, info.CPUs)
@@ -206,6 +210,7 @@ func (a *Agent) hello(ctx context.Context) mesh.Hello {
 func (a *Agent) welcome(w mesh.Welcome) {
 	if a.router != nil {
 		a.configureRouter(w)
+		a.setFloating(w.Floating)
 	}
 	a.connected.Do(func() { close(a.met) })
 }
@@ -241,7 +246,7 @@ func (a *Agent) report(ctx context.Context, s *mesh.AgentSession) error {
 	var routed <-chan struct{}
 	if a.router != nil {
 		routed = a.router.Changed()
-		if err := s.ReportRouter(a.router.Status()); err != nil {
+		if err := s.ReportRouter(a.routerStatus()); err != nil {
 			return err
 		}
 	}
@@ -259,7 +264,9 @@ func (a *Agent) report(ctx context.Context, s *mesh.AgentSession) error {
 				err = s.ReportGone(gone)
 			}
 		case <-routed:
-			err = s.ReportRouter(a.router.Status())
+			err = s.ReportRouter(a.routerStatus())
+		case <-a.entryChanged:
+			err = s.ReportRouter(a.routerStatus())
 		}
 		if err != nil {
 			return err

@@ -18,10 +18,13 @@ const (
 	maxMisses = 3
 )
 
-// Withdraw sends the traffic of load balancers to other routers, and returns when they have had the time to follow. Call
-// it while Run is running, before the node stops.
+// Withdraw sends the floating address and the traffic of load balancers to other routers, and returns when they have had
+// the time to follow. Call it while Run is running, before the node stops.
 func (a *Agent) Withdraw(ctx context.Context) {
-	if a.router != nil && a.reachesOtherRouter(ctx) {
+	if a.router == nil {
+		return
+	}
+	if a.keeper.Withdraw(ctx); a.reachesOtherRouter(ctx) {
 		a.router.Withdraw(ctx)
 	}
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"io"
+	"time"
 
 	"paas/api/rest"
 	"paas/cluster"
@@ -45,7 +46,15 @@ type ClusterStatus struct {
 	LowSpace []NodeSpace `json:"low_space,omitempty"`
 	// Alerts are those that fire, the worst first. Without a cluster-wide role, a developer gets those of their apps.
 	Alerts []cluster.Alert `json:"alerts,omitempty"`
+	// FeatureLevel is the cluster's. It is 0 in older versions.
+	FeatureLevel int `json:"feature_level,omitempty"`
+	// Entry is nil without a leader or a cluster-wide role, and in older versions.
+	Entry *Entry `json:"entry,omitempty"`
 }
+
+// GitSilence is the value of git's http.lowSpeedTime in the repositories that the CLI configures. Git averages the speed
+// over 5 seconds, so it notices a silent server within 15. Servers before cluster.LevelGitKeepAlive are too quiet for it.
+const GitSilence = 9 * time.Second
 
 // Ports name the addresses at which the cluster answers browsers.
 func (s *ClusterStatus) Ports() cluster.WebPorts {

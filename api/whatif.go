@@ -59,6 +59,7 @@ type LossForecast struct {
 	Survives     bool               `json:"survives" doc:"The quorum, a router and all permanent apps and databases remain or recover"`
 	Summary      string             `json:"summary"`
 	Roles        RolesForecast      `json:"roles"`
+	Visitors     *VisitorForecast   `json:"visitors,omitempty" doc:"Set if some routers are lost, but not all"`
 	MissingBytes int64              `json:"missing_bytes" doc:"Memory of the lost replicas that could move, but find no node"`
 	Apps         []AppForecast      `json:"apps,omitempty" doc:"The affected apps, the worst first"`
 	Databases    []AppForecast      `json:"databases,omitempty" doc:"All databases, the worst first"`

@@ -103,6 +103,6 @@ var valueCodes = []codeHelp{
 	{"label constraint check_path metrics rollout version",
 		"A label, constraint, health check path, duration or version is malformed.",
 		"Use the format that the message shows. For paas.toml, see: `paas help paas.toml`"},
-	{"build-memory build-time offer host-cpus host-memory tls-san trust-proxy",
+	{"build-memory build-time floating-hook offer host-cpus host-memory public-ip tls-san trust-proxy",
 		"A server flag has a value that is invalid on this host.", "Check the flag's description: `paas help server`"},
 }

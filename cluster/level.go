@@ -74,6 +74,8 @@ const (
 	LevelCauses             = 6 // events have arguments, and failures have their causes as data
 	LevelDatabaseSettings   = 6 // the settings of a Service, and databases of any memory size or with a CPU reservation
 	LevelClientRules        = 6 // rules for user agents, paths and logged addresses, also for routers
+	LevelEntry              = 6 // the floating address, also for routers; Node.PublicIPs and the maintenance of DNS records
+	LevelGitKeepAlive       = 6 // servers send git a packet every second while it waits
 	LevelHangs              = 6 // Allocation.Hang and Allocation.Cut, and agents that restart a hung replica
 	LevelIncrementalBackups = 6 // full backups are chunks, servers only cache the bucket, nodes send changed files
 	LevelInheritPatterns    = 6 // patterns in ReviewSettings.Inherit, and Project.Inherited

@@ -38,7 +38,8 @@ type Node struct {
 	Offers []string `json:"offers,omitempty"`
 
 	// The node's agent reports the following fields when its session begins.
-	Address       string            `json:"address"` // host:port of the port between hosts
+	Address       string            `json:"address"`              // host:port of the port between hosts
+	PublicIPs     []string          `json:"public_ips,omitempty"` // see VisitorIPs
 	Labels        map[string]string `json:"labels,omitempty"`
 	Arch          string            `json:"arch"` // GOARCH
 	Version       string            `json:"version"`
@@ -177,5 +178,5 @@ func SameReport(a, b *Node) bool {
 	return a.Name == b.Name && a.Zone == b.Zone && a.Server == b.Server && a.Router == b.Router && a.Apps == b.Apps &&
 		a.Address == b.Address && a.Arch == b.Arch && a.Version == b.Version && a.DockerVersion == b.DockerVersion &&
 		a.MemoryBytes == b.MemoryBytes && a.CPUMilli == b.CPUMilli && a.FeatureLevel == b.FeatureLevel &&
-		maps.Equal(a.Labels, b.Labels)
+		maps.Equal(a.Labels, b.Labels) && slices.Equal(a.PublicIPs, b.PublicIPs)
 }

@@ -187,6 +187,8 @@ type RouterStatus struct {
 	// Unbound and UnboundUDP have the reason for each public port on which the router cannot listen.
 	Unbound    map[int]string `json:"unbound,omitempty"`
 	UnboundUDP map[int]string `json:"unbound_udp,omitempty"`
+	// Entry is zero for routers before LevelEntry.
+	Entry RouterEntry `json:"entry,omitzero"`
 }
 
 // Routes computes the route table of this state.

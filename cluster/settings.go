@@ -36,6 +36,9 @@ type Settings struct {
 	OldDomains []Hostname `json:"old_domains,omitempty"`
 	// PublicURL is the origin of the dashboard and the API in links; "" means the address of a server.
 	PublicURL string `json:"public_url,omitempty"`
+	// PublishedIPs are the addresses of routers that paas has added to DNS records or adopted there, sorted. They outlast
+	// their nodes, so that paas still knows which records it may remove.
+	PublishedIPs []string `json:"published_ips,omitempty"`
 	// Values holds the other settings of package setting, by name.
 	Values map[string]SettingValue `json:"values,omitempty"`
 }

@@ -184,6 +184,9 @@ func (n *Node) Validate() error {
 	if err := ValidateLabels(n.Labels); err != nil {
 		return err
 	}
+	if err := ValidatePublicIPs(n.PublicIPs); err != nil {
+		return err
+	}
 	if n.MemoryBytes < 0 || n.MemoryBytes > maxMemoryBytes || n.CPUMilli < 0 || n.CPUMilli > maxCPUMilli {
 		return Invalid("node", "node %s reports an invalid capacity", Quote(n.Name))
 	}

@@ -79,8 +79,7 @@ func (h *health) noticeTime(now time.Time) (d time.Duration) {
 
 // checkHealth returns the response to a request for healthPath, or false if an app or the dashboard has to serve it.
 func (r *Router) checkHealth(ex *exchange, method string) (failure, bool) {
-	t := r.table.Load()
-	rt := t.route(ex.host)
+	rt := r.table.Load().route(ex.host)
 	if rt != nil && rt.App != "" || method != http.MethodGet && method != http.MethodHead {
 		return failure{}, false
 	}
@@ -88,7 +87,7 @@ func (r *Router) checkHealth(ex *exchange, method string) (failure, bool) {
 	switch {
 	case r.health.draining.Load() || r.health.stopping.Load():
 		return failWithdrawn, true
-	case t.source.Index == 0:
+	case !r.HasRoutes():
 		return failNoRoutes, true
 	}
 	return healthy, rt == nil || ex.scheme != "https" // the dashboard has this path too
@@ -111,9 +110,18 @@ func (r *Router) SetDraining(draining bool) {
 	since, notice := r.health.setDraining(draining, now), r.health.noticeTime(now)
 	shed := draining && (r.health.shedding.Load() || notice > 0 && now.Sub(since) >= notice)
 	if was := r.health.shedding.Swap(shed); shed && !was {
-		r.clock.Each(socket.Client.Drain)
+		r.CloseKeptConnections()
 	}
 }
+
+// CloseKeptConnections closes the connections of clients that are idle now, and the others after their responses.
+func (r *Router) CloseKeptConnections() { r.clock.Each(socket.Client.Drain) }
+
+// HasRoutes reports whether the router has a route table, which may be from before its start.
+func (r *Router) HasRoutes() bool { return r.table.Load().source.Index != 0 }
+
+// IsChecked reports whether a load balancer checks the router's health.
+func (r *Router) IsChecked() bool { return r.health.noticeTime(time.Now()) > 0 }
 
 // Withdraw makes health checks fail for good, and waits until load balancers have had the time to notice, or ctx ends. It
 // returns at once if none checks this router.

@@ -12,6 +12,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/fleet"
+	"paas/server/network/entry"
 	"paas/server/observe/alerts"
 	"paas/store"
 	"paas/store/codec"
@@ -20,9 +21,10 @@ import (
 // clusterService implements api.ClusterService.
 type clusterService struct {
 	*control.Plane
-	fleet *fleet.Fleet
-	saver *saver
-	cfg   Config
+	fleet   *fleet.Fleet
+	entries *entry.Manager
+	saver   *saver
+	cfg     Config
 }
 
 // Status implements api.ClusterService.
@@ -33,7 +35,8 @@ func (s *clusterService) Status(ctx context.Context) (*api.ClusterStatus, error)
 	}
 	set, ports := st.Settings(), s.WebPorts()
 	out := &api.ClusterStatus{ID: set.ID, Domain: set.Domain, Version: s.cfg.Version, GoVersion: runtime.Version(), Index: st.Index(),
-		HTTPPort: ports.HTTP, HTTPSPort: ports.HTTPS, PlainLoopback: ports.PlainLoopback, EdgeCA: set.EdgeCACertificate}
+		HTTPPort: ports.HTTP, HTTPSPort: ports.HTTPS, PlainLoopback: ports.PlainLoopback, EdgeCA: set.EdgeCACertificate,
+		FeatureLevel: set.FeatureLevel}
 	if id, ok := s.Store.Leader(); ok {
 		out.Leader = control.NodeName(st, id)
 	}
@@ -59,6 +62,9 @@ func (s *clusterService) Status(ctx context.Context) (*api.ClusterStatus, error)
 		if rights.In(app.Name) >= cluster.RoleViewer {
 			out.Apps++
 		}
+	}
+	if rights.Role >= cluster.RoleViewer {
+		out.Entry = s.entries.Describe(st)
 	}
 	out.Alerts = slices.DeleteFunc(alerts.Firing(st), func(a cluster.Alert) bool { // an alert may quote metrics and logs
 		return rights.Role < cluster.RoleViewer && rights.In(cluster.AppName(a.Labels["app"])) < cluster.RoleDeveloper

@@ -30,6 +30,7 @@ import (
 	"paas/server/fleet/upgrade"
 	"paas/server/git/githost"
 	"paas/server/network/certs"
+	"paas/server/network/entry"
 	"paas/server/observe"
 	"paas/server/observe/alerts"
 	"paas/server/readiness/checklist"
@@ -74,15 +75,16 @@ func (s *Server) assemble(c Config, began time.Time) error {
 	if err != nil {
 		return err
 	}
+	entries := entry.New(p, entry.Config{Routers: s.fleet.RouterStatuses, OpenDNS: domains.OpenDNS})
 	return s.mount(c, sessions, s.join(append([]control.Part{
-		s.clusterPart(s.backups),
+		s.clusterPart(s.backups, entries),
 		s.settings.Part(),
 		s.fleet.Part(),
 		nodecheck.New(p, nodecheck.Config{CheckHost: sessions.CheckHost}).Part(),
 		s.auth.Part(),
-		domains.Part(),
-		checklist.New(p, checklist.Config{Uncertified: domains.Uncertified}).Part(),
-		redundancy.New(p, redundancy.Config{Backups: s.backups}).Part(),
+		domains.Part(), entries.Part(),
+		checklist.New(p, checklist.Config{Uncertified: domains.Uncertified, Entry: entries.Describe}).Part(),
+		redundancy.New(p, redundancy.Config{Backups: s.backups, Entry: entries.Describe}).Part(),
 		s.git.Part(), pool.Part(), sources.Part(), deployer.Part(),
 		s.assembleRehearsals(deployer, sessions),
 		code.Part(pipeline.Config{Databases: s.databases, Apps: apps.Decider{Plane: p}, Checkout: checkout, Actor: auth.ActorOf}),
@@ -142,7 +144,7 @@ func (s *Server) assembleNodes(c Config) (domains *certs.Manager, sessions *mesh
 }
 
 // clusterPart returns this package's own features: membership, status and backups of the state.
-func (s *Server) clusterPart(data *backups.Manager) control.Part {
+func (s *Server) clusterPart(data *backups.Manager, entries *entry.Manager) control.Part {
 	state := &saver{Plane: s.Plane, images: s.images, git: s.git, trust: s.trust, layout: s.layout}
 	return control.Part{
 		Leading: []control.Loop{
@@ -153,7 +155,7 @@ func (s *Server) clusterPart(data *backups.Manager) control.Part {
 		Routes: []control.PeerRoute{control.ServerRoute("GET /trust", s.serveTrust), control.ServerRoute("GET /position", s.ServePosition)},
 		API: func(all *api.Services) {
 			all.Joins = s.joins
-			all.Cluster = &clusterService{Plane: s.Plane, fleet: s.fleet, saver: state, cfg: s.cfg}
+			all.Cluster = &clusterService{Plane: s.Plane, fleet: s.fleet, entries: entries, saver: state, cfg: s.cfg}
 		},
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"paas/api"
 	"paas/api/mesh"
 	"paas/api/rest"
 	"paas/cluster"
@@ -86,7 +87,7 @@ func (f *forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		f.local.ServeHTTP(w, r)
 		return
 	}
-	at, err := f.AwaitLeader(r.Context(), rest.LeaderWait(r, holdTime))
+	at, err := f.AwaitLeader(r.Context(), leaderWait(r))
 	switch {
 	case err != nil:
 		refuse(w, r, err)
@@ -95,6 +96,14 @@ func (f *forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	default:
 		f.proxy.ServeHTTP(w, r)
 	}
+}
+
+// leaderWait returns how long a request may wait for a leader. Git must get the reason before it gives up.
+func leaderWait(r *http.Request) time.Duration {
+	if strings.HasPrefix(r.URL.Path, githost.PathPrefix) {
+		return rest.LeaderWait(r, api.GitSilence-time.Second)
+	}
+	return rest.LeaderWait(r, holdTime)
 }
 
 // lead serves a request here, and has the next leader serve it if this server stopped

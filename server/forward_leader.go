@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"paas/api/mesh"
-	"paas/api/rest"
 	"paas/cluster"
 	"paas/internal/wait"
 	"paas/server/control"
@@ -41,7 +40,7 @@ func (t *toLeader) RoundTrip(req *http.Request) (*http.Response, error) {
 	hold, cancel := context.WithTimeout(req.Context(), holdTime)
 	defer cancel()
 	for {
-		at, err := t.AwaitLeader(hold, rest.LeaderWait(req, holdTime))
+		at, err := t.AwaitLeader(hold, leaderWait(req))
 		if err != nil {
 			return nil, err
 		}

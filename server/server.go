@@ -284,30 +284,6 @@ func (s *Server) announce(ctx context.Context) error {
 	return nil
 }
 
-// The clock is compared with the certificate's every renewCheck: timers
-// stand still while a host sleeps, and one that slept for a month comes back with
-// a certificate that no host accepts.
-const renewCheck = time.Minute
-
-// renew replaces this host's certificate at two thirds of its life. Connections
-// that are open stay; new ones meet the new one.
-func (s *Server) renew(ctx context.Context) error {
-	for wait.Sleep(ctx, renewCheck) == nil {
-		n := s.node.Load()
-		if !n.NeedsRenewal(time.Now()) {
-			continue
-		}
-		fresh, err := s.trust.issueNode(s.layout, n.ID, s.sans, time.Now())
-		if err != nil {
-			s.Log.Error("certificate was not renewed", "err", err)
-			continue
-		}
-		s.node.Store(fresh)
-		s.Log.Info("certificate renewed", "until", fresh.NotAfter())
-	}
-	return nil
-}
-
 // Close gives back what New opened; for a server that is never run. After Run it
 // does nothing.
 func (s *Server) Close() error {

@@ -55,7 +55,17 @@ func (r Dialer) Server(ctx context.Context, id cluster.NodeID) (net.Conn, error)
 
 // Probe opens a connection on which another host echoes each byte.
 func (r Dialer) Probe(ctx context.Context, id cluster.NodeID) (net.Conn, error) {
-	conn, status, err := r.open(ctx, id, preface{Version: tunnelVersion})
+	return r.openToHost(ctx, id, tunnelVersion)
+}
+
+// Adverts connects to Config.Adverts of another host.
+func (r Dialer) Adverts(ctx context.Context, id cluster.NodeID) (net.Conn, error) {
+	return r.openToHost(ctx, id, advertsVersion)
+}
+
+// openToHost opens a tunnel that ends at the host itself.
+func (r Dialer) openToHost(ctx context.Context, id cluster.NodeID, version uint8) (net.Conn, error) {
+	conn, status, err := r.open(ctx, id, preface{Version: version})
 	if err != nil {
 		return nil, err
 	}

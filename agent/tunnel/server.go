@@ -47,9 +47,10 @@ type Server struct {
 	// confirm refuses replicas that are not where the near end believes.
 	confirm   func(context.Context, cluster.Upstream) error
 	gateway   *gateway.Gateway // serves links; nil on a node without apps
-	slots     chan struct{}    // one for each open tunnel for requests
-	longLived chan struct{}    // the same for WebSockets and event streams, which must not displace requests
-	public    *tcp.Limiter     // of the tunnels for public ports, which must not displace HTTP or other apps
+	adverts   func(context.Context, net.Conn)
+	slots     chan struct{} // one for each open tunnel for requests
+	longLived chan struct{} // the same for WebSockets and event streams, which must not displace requests
+	public    *tcp.Limiter  // of the tunnels for public ports, which must not displace HTTP or other apps
 	flows     *udp.Table[*tls.Conn]
 	buffers   sync.Pool // of *[]byte
 	log       *slog.Logger
@@ -65,7 +66,9 @@ type Config struct {
 	// Confirm returns an error unless the replica runs at the requested address.
 	Confirm func(context.Context, cluster.Upstream) error
 	Gateway *gateway.Gateway // serves links; nil on a node without apps
-	MaxOpen int              // limit on open tunnels for HTTP, and again for long-lived connections, public TCP ports and UDP
+	// Adverts serves a router that follows this host's part in the floating address. It may be nil.
+	Adverts func(context.Context, net.Conn)
+	MaxOpen int // limit on open tunnels for HTTP, and again for long-lived connections, public TCP ports and UDP
 	Logger  *slog.Logger
 }
 
@@ -73,6 +76,7 @@ type Config struct {
 func NewServer(c Config) *Server {
 	return &Server{
 		member: c.Member, confirm: c.Confirm, gateway: c.Gateway, slots: make(chan struct{}, c.MaxOpen), log: c.Logger,
+		adverts:   c.Adverts,
 		longLived: make(chan struct{}, c.MaxOpen),
 		public:    tcp.NewLimiter(c.MaxOpen),
 		flows:     udp.NewTable[*tls.Conn](c.MaxOpen),
@@ -117,11 +121,14 @@ func (t *Server) Serve(ctx context.Context, conn *tls.Conn, peer mesh.Peer) {
 		return
 	}
 	_ = conn.SetDeadline(time.Time{}) // as above
-	if container == nil {
+	switch {
+	case container != nil:
+		t.splice(ctx, conn, container)
+	case p.Version != advertsVersion:
 		t.echo(conn, peer.ID)
-		return
+	case t.adverts != nil:
+		t.adverts(ctx, conn)
 	}
-	t.splice(ctx, conn, container)
 }
 
 // enter notes a connection of peer's until the returned function is called. The

@@ -20,6 +20,8 @@ const (
 	publicVersion = 3
 	// udpLinkVersion and udpPublicVersion are the same for a UDP flow. Older hosts refuse them.
 	udpLinkVersion, udpPublicVersion = 4, 5
+	// advertsVersion asks for a router's adverts about the floating address. Older hosts refuse it.
+	advertsVersion = 6
 	// prefaceLimit bounds a preface: an ID, a name and an address.
 	prefaceLimit = 512
 )
@@ -72,6 +74,9 @@ func readPreface(r io.Reader) (preface, error) {
 
 func (p preface) validate() error {
 	if p.Version >= linkVersion && p.Version <= udpPublicVersion && p.Link != nil {
+		return nil
+	}
+	if p == (preface{Version: advertsVersion}) {
 		return nil
 	}
 	if p.Version != tunnelVersion || p.Link != nil {

@@ -82,6 +82,8 @@ type Welcome struct {
 	// Proxies is the setting trust-proxy. It adds to the node's own flag, or replaces it if ProxiesChosen is set.
 	Proxies       string `cbor:",omitempty"`
 	ProxiesChosen bool   `cbor:",omitempty"`
+	// Floating lists the floating addresses.
+	Floating string `cbor:",omitempty"`
 }
 
 // ACMESettings say how public host names get certificates. Directory "" means

@@ -9,8 +9,10 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 
+	"paas/api"
 	"paas/cli/command"
 	"paas/cluster"
 	"paas/cluster/format"
@@ -78,6 +80,10 @@ func configureHTTPS(ctx context.Context, in *command.Invocation, dir, at string)
 			steps = append(steps, set("http."+base+".sslCAPath", in.Target.CADir))
 		}
 	}
+	if !loopbackURL(base) && keepsGitAlive(ctx, in) { // git would wait for many minutes after its server has lost power
+		steps = append(steps, set("http."+base+".lowSpeedLimit", "1"),
+			set("http."+base+".lowSpeedTime", strconv.Itoa(int(api.GitSilence.Seconds()))))
+	}
 	if loopbackURL(base) {
 		steps = append(steps, set("http."+base+".proxy", ""))
 	}
@@ -87,6 +93,12 @@ func configureHTTPS(ctx context.Context, in *command.Invocation, dir, at string)
 		}
 	}
 	return nil
+}
+
+// keepsGitAlive reports whether the servers are known to send git enough for api.GitSilence.
+func keepsGitAlive(ctx context.Context, in *command.Invocation) bool {
+	s, err := in.Client.Status(ctx)
+	return err == nil && s.FeatureLevel >= cluster.LevelGitKeepAlive
 }
 
 // otherRemote returns a remote's URL if it points to another app, git host or cluster than at, allowing for a former

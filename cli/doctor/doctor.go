@@ -181,7 +181,7 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 			*certs = append(*certs, routing.UploadedFacts(u))
 		}
 	}
-	out = append(out, checkNodes(ctx, c, s)...)
+	out = slices.Concat(out, checkNodes(ctx, c, s), checkEntry(s.Entry))
 	hosts, found := checkDomains(ctx, c, s, t.Server)
 	out = append(out, checkApps(ctx, in, t, c, s)...)
 	out = append(out, found...)

@@ -16,6 +16,7 @@ import (
 	"paas/cli/display"
 	"paas/cli/routing"
 	"paas/cluster"
+	"paas/cluster/setting"
 )
 
 const (
@@ -45,10 +46,14 @@ func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus,
 	var routers []netip.Addr
 	for _, n := range nodes {
 		if at, err := netip.ParseAddrPort(n.Address); err == nil && n.Router {
-			routers = append(routers, at.Addr().Unmap())
+			routers = append(append(routers, at.Addr().Unmap()), setting.IPs(strings.Join(n.PublicIPs, ","))...)
 		}
 	}
 	entries := entriesOf(routers, reachedAt(ctx, server))
+	if e := s.Entry; e != nil && e.Kind == api.EntryFloating {
+		floating := setting.IPs(strings.Join(e.Addresses, ","))
+		routers, entries = append(routers, floating...), entriesOf(floating, reachedAt(ctx, server))
+	}
 	judge := func(host cluster.Hostname, record string) {
 		found, err := lookUp(ctx, string(host))
 		out = append(out, checkDomain(host, record, found, err, routers, entries))

@@ -52,6 +52,21 @@ func checkNodes(ctx context.Context, c *api.Client, s *api.ClusterStatus) (out [
 	return append(out, slices.Concat(found...)...)
 }
 
+// checkEntry reports the problems of the floating address or the DNS records. The production checklist has the rest.
+func checkEntry(e *api.Entry) (out []display.Finding) {
+	const hint = "see: paas help failover-address"
+	if e == nil {
+		return nil
+	}
+	if e.Kind == api.EntryFloating && e.Holder == "" {
+		out = append(out, display.Broken("failover address", cluster.Errorf(cluster.KindUnavailable, "failover_address", "%s", e.Text).WithHint(hint)))
+	}
+	for _, problem := range e.Problems {
+		out = append(out, display.Warning("failover address", hint, "%s", problem))
+	}
+	return out
+}
+
 // checkCapacity warns of a node that has shrunk, or whose replicas have grown.
 func checkCapacity(n *api.NodeInfo) []display.Finding {
 	if n.ReservedBytes <= n.MemoryBytes {

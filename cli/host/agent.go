@@ -161,6 +161,9 @@ func agentPorts(in *command.Invocation, s *agentSettings) error {
 	if routed != nil {
 		s.router = &agent.RouterConfig{HTTP: routed[0], HTTPS: routed[1], Trusted: trusted, Listen: s.ports.listen}
 	}
+	if s.router, err = withEntryFlags(in, s.router); err != nil {
+		return err
+	}
 	for _, flag := range []string{"listen", "http", "https"} {
 		addr := withWildcardHost(in.String(flag))
 		if _, err := cluster.ParseAddress(flag, addr); err != nil {

@@ -64,7 +64,22 @@ func clusterStatus(ctx context.Context, in *command.Invocation) error {
 		}
 		o.Table([]string{"SERVER", "ZONE", "ROLE", "STATE", "ADDRESS", "ID"}, rows)
 		o.Printf("\n%s\n", quorum(voters, up))
+		printEntry(o, st)
 	})
+}
+
+// printEntry tells how visitors reach the routers, unless there is only one node.
+func printEntry(o *display.Output, st *api.ClusterStatus) {
+	switch e := st.Entry; {
+	case e == nil || e.Kind == api.EntryNone && st.Nodes < 2:
+	case e.Kind == api.EntryNone:
+		o.Notef("%s; see: paas help failover-address\n", e.Text)
+	default:
+		o.Notef("%s\n", e.Text)
+		for _, problem := range e.Problems {
+			o.Warnf("%s", problem)
+		}
+	}
 }
 
 // askEach replaces what is known of servers that nobody leads by whether they answer.

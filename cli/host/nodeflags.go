@@ -58,6 +58,8 @@ func checkNodeValue(f service.Flag) error {
 			return cluster.Invalid("advertise", "--advertise is not an IP address").
 				WithHint("use an address that other nodes can reach: --advertise 192.0.2.20")
 		}
+	case "public-ip":
+		return cluster.ValidatePublicIPs([]string{f.Value})
 	case "ssh":
 		address := f.Value
 		if strings.HasPrefix(address, ":") {

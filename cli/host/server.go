@@ -228,9 +228,12 @@ func serverConfig(in *command.Invocation, kept *portStore, logger *slog.Logger) 
 		Domain: domain, RegistryAddr: in.String("registry"), BuildNetwork: in.String("build-network"), BuildLimits: limits, Settings: seeds,
 		Binary: exe, Version: in.Version, ACME: acme, PublicHTTP: ports["http"], PublicHTTPS: ports["https"], Logger: logger}
 	addTelemetry(in, &cfg)
-	cfg.ReleaseKeys, err = releaseKeys(in)
-	return cfg, &agent.RouterConfig{HTTP: addrs["http"], HTTPS: addrs["https"], HTTP3: http3, Trusted: trusted,
-		Listen: kept.listen}, err
+	if cfg.ReleaseKeys, err = releaseKeys(in); err != nil {
+		return fail(err)
+	}
+	router, err := withEntryFlags(in, &agent.RouterConfig{HTTP: addrs["http"], HTTPS: addrs["https"], HTTP3: http3,
+		Trusted: trusted, Listen: kept.listen})
+	return cfg, router, err
 }
 
 // serverAddresses returns the addresses of the API and the router, and their ports, by flag. All of them are free.

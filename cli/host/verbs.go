@@ -97,7 +97,7 @@ func ServerVerb() *command.Verb {
 			&cli.StringFlag{Name: "restore", Usage: "`URL`: restore the cluster from this bucket before the first start"},
 			trustFlag(),
 			http3Flag(),
-		}, slices.Concat(RestoreFlags(), buildFlags(), shareFlags(), logFlags("info"))...),
+		}, slices.Concat(entryFlags(), RestoreFlags(), buildFlags(), shareFlags(), logFlags("info"))...),
 		Examples: []string{"paas server --data /var/lib/paas --advertise 192.0.2.10 --domain apps.example.com --zone a --acme-email ops@example.com",
 			"PAAS_JOIN='paas://…' paas server --data /var/lib/paas --advertise 192.0.2.11 --zone b"}}
 }
@@ -129,7 +129,7 @@ func AgentVerb() *command.Verb {
 			http3Flag(),
 			&cli.StringFlag{Name: "offer",
 				Usage: "`PORTS`: additional TCP ports on this host that apps may reach, comma-separated"},
-		}, append(shareFlags(), logFlags("info")...)...),
+		}, slices.Concat(entryFlags(), shareFlags(), logFlags("info"))...),
 		Examples: []string{"PAAS_JOIN='paas://…' paas agent --data /var/lib/paas --advertise 192.0.2.20 --zone b",
 			"paas agent --data /var/lib/paas --router --label disk=ssd"}}
 }

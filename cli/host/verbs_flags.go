@@ -65,6 +65,16 @@ func http3Flag() cli.Flag {
 		EnvVars: []string{"PAAS_HTTP3"}}
 }
 
+// entryFlags returns the flags with which a router takes part in a floating address or in DNS records.
+func entryFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "floating-hook",
+			Usage: "`FILE`: program that routes a cloud's floating IP, its argument, to this host"},
+		&cli.StringSliceFlag{Name: "public-ip",
+			Usage: "`IP`: address of this router in DNS records, if it is not the advertised one; repeat it for IPv6"},
+	}
+}
+
 // sshFlag returns --ssh. It is off by default, so that an upgrade opens no port and never finds one in use.
 func sshFlag(example string) cli.Flag {
 	return &cli.StringFlag{Name: "ssh", Usage: "`ADDRESS`: also serve git over SSH on this address, such as " + example,

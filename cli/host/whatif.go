@@ -126,6 +126,10 @@ func lossRows(o *display.Output, l *api.LossForecast) [][]string {
 		rows = append(rows, []string{"routing", result[r.RoutersLeft > 0],
 			fmt.Sprintf("%d of %s left", r.RoutersLeft, format.Count(r.Routers, "router"))})
 	}
+	if v := l.Visitors; v != nil {
+		glyph := map[bool]display.Glyph{true: display.Bad, false: display.Good}[v.Effect.Lasts()]
+		rows = append(rows, []string{"visitors", o.State(glyph, string(v.Effect)), v.Reason})
+	}
 	return slices.Concat(rows, effectRows(o, "database", l.Databases), effectRows(o, "app", l.Apps))
 }
 

@@ -15,6 +15,8 @@ const (
 	HTTPPort        = "http-port"
 	HTTPSPort       = "https-port"
 	TrustProxy      = "trust-proxy"
+	FloatingAddress = "floating-address"
+	DNSRecords      = "dns-records"
 	ACMEEmail       = "acme-email"
 	ACMEDirectory   = "acme-directory"
 	ACMECA          = "acme-ca"
@@ -66,6 +68,10 @@ func Keys() []Key {
 		{Name: HTTPSPort, Summary: "HTTPS port in URLs", Default: "443", Example: "8443", parse: between(1, 65535)},
 		{Name: TrustProxy, Summary: "Load balancers and CDNs whose forwarding headers are trusted", Default: "none",
 			Example: "10.0.0.0/8,cloudflare", parse: listOf(parseProxy)},
+		{Name: FloatingAddress, Summary: "IP address that moves to another router when one fails", Default: "none",
+			Example: "10.0.0.100", Level: cluster.LevelEntry, parse: parseFloating},
+		{Name: DNSRecords, Summary: "Keep the A and AAAA records pointed at the working routers", Default: "off",
+			Example: On, Level: cluster.LevelEntry, parse: parseSwitch},
 		{Name: ACMEEmail, Summary: "Account email; turns on public certificates", Default: "none",
 			Example: "ops@example.com", parse: parseEmail},
 		{Name: ACMEDirectory, Summary: "ACME directory of the CA", Default: "Let's Encrypt", Example: directory,

@@ -51,6 +51,12 @@ func (v Values) Validate() error {
 				WithFix("set both", "paas settings set %s=ID %s=FILE", pair[0], pair[1])
 		}
 	}
+	if v[FloatingAddress] != "" && v[DNSRecords] != "" {
+		return cluster.Invalid("cluster_setting", "%s and %s cannot be combined", FloatingAddress, DNSRecords).
+			Because("the records of a floating address never need to change").
+			WithFixes(cluster.NewFix("keep one", "paas settings unset %s", DNSRecords),
+				cluster.NewFix("or the other", "paas settings unset %s", FloatingAddress))
+	}
 	if v[ACMESecond] != "" && v.Directory() == "" {
 		return cluster.Invalid("cluster_setting", "%s requires a primary CA", ACMESecond).
 			WithFix("configure one", "paas settings set acme-email=ops@example.com")

@@ -37,6 +37,7 @@ func (r *Repositories) settings() []string {
 		"receive.shallowUpdate=true",       // CI systems push shallow clones, which git would refuse after the hook has run
 		"receive.denyDeleteCurrent=ignore", // the hook refuses it with a reason
 		"receive.advertisePushOptions=true",
+		"receive.keepAlive=1", "uploadpack.keepAlive=1", // see api.GitSilence
 		"pack.windowMemory=64m",                      // per thread; within gitData on any host
 		"receive.autogc=true", "gc.autoDetach=false", // a detached process would have no parent
 		"gc.pruneExpire=" + keepAll, "gc.cruftPacks=true", // only Collect deletes objects

@@ -176,6 +176,8 @@ var levelRules = []levelRule{
 	needs(cluster.LevelTaskResults, func(c CancelTask) bool { return c.Interrupt }),
 	needs(cluster.LevelTaskResults, func(c EndCopy) bool { return c.IfIncomplete }),
 	needs(cluster.LevelTaskResults, func(c StartTask) bool { return c.Details != nil || c.NoWait }),
+	onRouters(needs(cluster.LevelEntry, func(c ChangeSettings) bool { return c.Values[setting.FloatingAddress].Text != "" })),
+	omitsBelow(cluster.LevelEntry, func(c *RegisterNode) { c.Node.PublicIPs = nil }),
 	omitsBelow(cluster.LevelCauses, func(c *Audit) { c.Args = cluster.EventArgs{} }),
 	omitsBelow(cluster.LevelCauses, func(c *FinishBuild) { c.Cause = "" }),
 	omitsBelow(cluster.LevelCauses, func(c *Observe) {

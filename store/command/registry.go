@@ -169,6 +169,7 @@ const (
 	typeResolveProblem
 	typeSetOffers
 	typeConfigureService
+	typeNotePublishedIPs
 	typesEnd // keep last
 )
 
@@ -361,6 +362,7 @@ var registry = [typesEnd]struct {
 	typeResolveProblem:  {ResolveProblem{}, 6, platformOnly},
 
 	typeConfigureService: {ConfigureService{}, 6, appDeveloper},
+	typeNotePublishedIPs: {NotePublishedIPs{}, 6, platformOnly},
 }
 
 // commandTypes is the inverse of registry.

@@ -23,6 +23,9 @@ var addedSinceFormat4 = map[string]string{
 	"command.NoteRehearsal.DamagedPacks": "packs exist from level 6 on",
 	"cluster.BackupSettings.former":      "it is set from level 6 on",
 
+	"cluster.Node.public_ips":        "Downgrade removes it",
+	"cluster.Settings.published_ips": "its command needs level 6",
+
 	"cluster.Node.offers":            "its command needs level 6",
 	"cluster.Volume.location":        "its command needs level 6",
 	"cluster.HeldVolume.location":    "its command needs level 6",

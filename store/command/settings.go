@@ -35,7 +35,8 @@ func (c ChangeSettings) apply(d *cluster.Draft) (Outcome, error) {
 	if maps.Equal(before, after) && maps.EqualFunc(old.Values, next.Values, sameOrigin) {
 		return Outcome{}, errUnchanged
 	}
-	if err := cmp.Or(after.Validate(), checkBaseDomains(d.State(), &next), checkPublicHost(d.State(), &next)); err != nil {
+	if err := cmp.Or(after.Validate(), checkBaseDomains(d.State(), &next), checkPublicHost(d.State(), &next),
+		checkEntry(d.State(), before, after)); err != nil {
 		return Outcome{}, err
 	}
 	moveDefaultDomains(d, &old, &next)

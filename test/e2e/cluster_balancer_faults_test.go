@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// balancerConfig is the example of docs/operate/cluster.md. It has no retries, so that each mistake of a router shows.
+// balancerConfig is the example of docs/operate/failover-address.md. It has no retries, so that each mistake of a router shows.
 const balancerConfig = `defaults
   mode tcp
   retries 0

@@ -49,6 +49,7 @@ func fixOf(item api.ChecklistItem) checklistFix {
 		"http-checks":          {"Add a check to " + app, "/apps/" + app + "/scale/web"},
 		"redundant-replicas":   {"Scale " + app, "/apps/" + app + "/scale"},
 		"redundant-servers":    {"Add a server", "/cluster/add"},
+		"failover-address":     {"Open the settings", "/settings"},
 		"database-connections": {"Raise the limit of " + app, "/apps/" + app + "/plan"},
 		"database-standbys":    {"Add a standby to " + app, "/apps/" + app + "/plan"},
 	}[item.ID]

@@ -94,6 +94,9 @@ func lossPart(l *api.LossForecast) whatIfPart {
 	if l.Survives {
 		p.Class = "ok"
 	}
+	if v := l.Visitors; v != nil && v.Effect.Lasts() {
+		p.Class, p.Rows = "warn", []whatIfRow{{"visitors", "/manual/failover-address", "bad", string(v.Effect), v.Reason}}
+	}
 	if l.Untried > 0 {
 		p.Text += fmt.Sprintf(" Not tried: %s with a lower estimated risk.", format.Count(l.Untried, string(l.Worst)))
 	}
@@ -155,6 +158,8 @@ func fixFor(a api.WhatIfAdvice) adviceFix {
 		return adviceFix{"Open backups", "/backups", "get-backup-storage"}
 	case "servers", "routers", "room", "constraints":
 		return adviceFix{"Add a node", "/cluster/add", "create-join"}
+	case "entry":
+		return adviceFix{"Open the settings", "/settings", "change-settings"}
 	case "schedule", "volume":
 		return adviceFix{"Open volumes", app + "/volumes", "list-volumes"}
 	case "standby", "resume", "pair":

@@ -132,7 +132,7 @@ func (m *Manager) Welcome() mesh.Welcome {
 	s, v := st.Settings(), m.EffectiveSettings(st)
 	return mesh.Welcome{Cluster: s.ID, Domain: s.Domain,
 		ACME: mesh.ACMEOf(v), ACMEChosen: setting.Chosen(s, setting.Account()...),
-		Proxies: v[setting.TrustProxy], ProxiesChosen: setting.Chosen(s, setting.TrustProxy)}
+		Proxies: v[setting.TrustProxy], ProxiesChosen: setting.Chosen(s, setting.TrustProxy), Floating: setting.Floating(st)}
 }
 
 // FollowWelcome returns the Welcome, and a channel that is closed when it may have changed.

@@ -36,8 +36,8 @@ func wildcardOf(st *cluster.State) cluster.Hostname {
 	return "*." + domain
 }
 
-// zoneAccount opens the cluster's account at a DNS provider.
-func (m *Manager) zoneAccount(a *cluster.DNSAccount) (dnsprovider.Account, error) {
+// OpenDNS opens the cluster's account at a DNS provider. limiter may be nil.
+func (m *Manager) OpenDNS(a *cluster.DNSAccount, limiter *dnsprovider.Limiter) (dnsprovider.Account, error) {
 	secret, err := m.Sealer.Open(a.Secret, dnsSecretPurpose)
 	if err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func (m *Manager) zoneAccount(a *cluster.DNSAccount) (dnsprovider.Account, error
 	guard := m.Guard(true)
 	web := guard.Transport(&http.Transport{TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12},
 		DisableKeepAlives: true}, 10*time.Second)
-	return dnsprovider.Open(a, cluster.Redacted(secret), dnsprovider.Config{HTTP: web, Guard: guard})
+	return dnsprovider.Open(a, cluster.Redacted(secret), dnsprovider.Config{HTTP: web, Guard: guard, Limiter: limiter})
 }
 
 func (s *certificateService) DNSAccount(ctx context.Context) (*api.DNSAccountInfo, error) {
@@ -131,7 +131,7 @@ const testTimeout = 10 * time.Second
 // testAccount adds a TXT record at name, looks it up and removes it. A record that does not appear in time is only a
 // warning, because some providers take minutes.
 func (s *certificateService) testAccount(ctx context.Context, a *cluster.DNSAccount, name string) (warning string, err error) {
-	account, err := s.zoneAccount(a)
+	account, err := s.OpenDNS(a, nil)
 	if err != nil {
 		return "", err
 	}

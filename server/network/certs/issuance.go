@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/setting"
 	"paas/internal/issuance"
 	"paas/server/control"
 	"paas/store/command"
@@ -29,7 +30,7 @@ func (s *domainService) describe(ctx context.Context, st *cluster.State, list []
 	defer cancel()
 	brief, cancel := context.WithTimeout(ctx, quickCheckTimeout)
 	defer cancel()
-	asker, routers := s.cfg.Asker, routerAddresses(st)
+	asker, routers, entries := s.cfg.Asker, routerAddresses(st), entryAddresses(st)
 	asker.Cluster, asker.Resolver = st.Settings().ID, s.ACME().Resolver
 	var wg sync.WaitGroup
 	for i := range list {
@@ -52,10 +53,10 @@ func (s *domainService) describe(ctx context.Context, st *cluster.State, list []
 			found := asker.Probe(wait, string(d.Host))
 			d.DNS, d.Address = dnsVerdict(found)
 			if d.DNS != api.DNSHere && (d.DNS != api.DNSUnclear || d.Address == "") {
-				d.Record = issuance.Records(routers)
+				d.Record = issuance.Records(entries)
 			}
 			if d.Pending && d.Missing == "" {
-				d.Missing = found.Explain(string(d.Host), routers)
+				d.Missing = found.Explain(string(d.Host), entries)
 			}
 		})
 	}
@@ -127,7 +128,24 @@ func (m *Manager) storeJSON(ctx context.Context, key string, value any) error {
 	return err
 }
 
-// routerAddresses returns the addresses that domains must point to.
+// entryAddresses returns the addresses that domains must point to.
+func entryAddresses(st *cluster.State) []netip.Addr {
+	all := setting.IPs(setting.Floating(st))
+	if all != nil {
+		return all
+	}
+	for n := range st.Nodes() {
+		if n.Router {
+			all = append(all, n.VisitorIPs()...)
+		}
+	}
+	if all == nil { // they advertise loopback
+		return routerAddresses(st)
+	}
+	return all
+}
+
+// routerAddresses returns the addresses that routers advertise.
 func routerAddresses(st *cluster.State) []netip.Addr {
 	var out []netip.Addr
 	for n := range st.Nodes() {

@@ -153,7 +153,7 @@ func (w *wildcardRenewer) refreshWindow(ctx context.Context, c *cluster.Certific
 // order obtains a certificate for host and stores it for the routers.
 func (w *wildcardRenewer) order(ctx context.Context, st *cluster.State, host cluster.Hostname) error {
 	a := st.DNSAccount()
-	account, err := w.zoneAccount(a)
+	account, err := w.OpenDNS(a, nil)
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package dnsprovider
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -13,13 +14,19 @@ import (
 // ttl is a record's time to live in seconds. It is the lowest value that all providers accept.
 const ttl = 60
 
-// Record is a TXT record. Name has no trailing dot.
+// ErrNoZone is matched by the error of Account.Zone if the account has no zone for the name.
+var ErrNoZone = errors.New("the account has no zone")
+
+// Record is an A or AAAA record if Value is an IP address in its canonical form, and otherwise a TXT record. Name has no
+// trailing dot.
 type Record struct{ Name, Value string }
 
 // Account is an account at a DNS provider. It is safe for concurrent use.
 type Account interface {
 	// Zone returns the zone that contains name, without a trailing dot. Errors include the provider's message.
 	Zone(ctx context.Context, name string) (string, error)
+	// Host returns the addresses of a name in a zone.
+	Host(ctx context.Context, zone, name string) (Host, error)
 	// Add adds r to a zone and keeps other values of the same name. The Progress is nil unless the provider reports one.
 	Add(ctx context.Context, zone string, r Record) (Progress, error)
 	// Remove removes only the value of r.
@@ -35,6 +42,8 @@ type Config struct {
 	HTTP http.RoundTripper
 	// Guard restricts the address of an RFC 2136 DNS server.
 	Guard outgoing.Guard
+	// Limiter paces those requests. It may be nil.
+	Limiter *Limiter
 	// API replaces the address of the provider's API in tests.
 	API string
 }
@@ -46,7 +55,7 @@ func Open(a *cluster.DNSAccount, secret cluster.Redacted, c Config) (Account, er
 			api = c.API
 		}
 		bearer := "Bearer " + secret.Reveal()
-		return apiClient{base: api, client: &http.Client{Transport: c.HTTP, Timeout: requestTimeout},
+		return apiClient{base: api, client: &http.Client{Transport: c.HTTP, Timeout: requestTimeout}, limiter: c.Limiter,
 			sign: func(r *http.Request, _ []byte) error {
 				r.Header.Set("Authorization", bearer)
 				return nil
@@ -86,7 +95,7 @@ func findZone(name string, has func(zone string) (bool, error)) (string, error) 
 
 // noZone returns the error for an account that has no zone for name.
 func noZone(name string) error {
-	return fmt.Errorf("the account has no zone for %s", strings.TrimPrefix(name, "_acme-challenge."))
+	return fmt.Errorf("%w for %s", ErrNoZone, strings.TrimPrefix(name, "_acme-challenge."))
 }
 
 // relativeName returns name without its zone, as some providers require. "@" is the zone apex.
@@ -96,6 +105,3 @@ func relativeName(name, zone string) string {
 	}
 	return strings.TrimSuffix(name, "."+zone)
 }
-
-// quoted returns a TXT value in zone file syntax.
-func quoted(value string) string { return `"` + value + `"` }

@@ -2,6 +2,7 @@ package dnsprovider
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -48,16 +49,45 @@ func (c cloudflare) Do(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(bytes.NewReader(answer))}, nil
 }
 
+// zoneID returns "" if the account has no zone of that name.
+func (c cloudflare) zoneID(ctx context.Context, zone string) (string, error) {
+	var found struct{ Result []struct{ ID string } }
+	if err := c.call(ctx, http.MethodGet, "/zones?name="+url.QueryEscape(zone), nil, &found); err != nil || len(found.Result) == 0 {
+		return "", err
+	}
+	return found.Result[0].ID, nil
+}
+
 func (c cloudflare) Zone(ctx context.Context, name string) (string, error) {
 	return findZone(name, func(zone string) (bool, error) {
-		var found struct{ Result []struct{} }
-		err := c.call(ctx, http.MethodGet, "/zones?name="+url.QueryEscape(zone), nil, &found)
-		return len(found.Result) > 0, err
+		id, err := c.zoneID(ctx, zone)
+		return id != "", err
 	})
 }
 
+// Host does not use libdns, which lists only whole zones, and does not tell which records are proxied.
+func (c cloudflare) Host(ctx context.Context, zone, name string) (h Host, err error) {
+	id, err := c.zoneID(ctx, zone)
+	if err != nil || id == "" {
+		return h, cmp.Or(err, noZone(zone))
+	}
+	var found struct {
+		Result []struct {
+			Type, Content string
+			TTL           int // 1 means automatic, which is 300
+			Proxied       bool
+		}
+	}
+	err = c.call(ctx, http.MethodGet, "/zones/"+url.PathEscape(id)+"/dns_records?per_page=100&name="+url.QueryEscape(name), nil, &found)
+	for _, r := range found.Result {
+		h.add(r.Type, r.Content, r.TTL)
+		h.Indirect = h.Indirect || r.Proxied
+	}
+	return h, err
+}
+
 func libdnsRecords(zone string, r Record) []libdns.Record {
-	return []libdns.Record{libdns.TXT{Name: relativeName(r.Name, zone), TTL: ttl * time.Second, Text: r.Value}}
+	return []libdns.Record{libdns.RR{Name: relativeName(r.Name, zone), TTL: ttl * time.Second, Type: r.kind(), Data: r.Value}}
 }
 
 func (c cloudflare) Add(ctx context.Context, zone string, r Record) (Progress, error) {

@@ -15,29 +15,40 @@ func (d digitalOcean) Zone(ctx context.Context, name string) (string, error) {
 	})
 }
 
+type digitalOceanRecord struct {
+	ID         int64
+	Type, Data string
+	TTL        int
+}
+
+// records lists those of a name. query may add filters.
+func (d digitalOcean) records(ctx context.Context, zone, name, query string) ([]digitalOceanRecord, error) {
+	var found struct {
+		Records []digitalOceanRecord `json:"domain_records"`
+	}
+	err := d.call(ctx, http.MethodGet, "/domains/"+zone+"/records?per_page=200"+query+"&name="+url.QueryEscape(name), nil, &found)
+	return found.Records, err
+}
+
+func (d digitalOcean) Host(ctx context.Context, zone, name string) (h Host, err error) {
+	all, err := d.records(ctx, zone, name, "")
+	for _, x := range all {
+		h.add(x.Type, x.Data, x.TTL)
+	}
+	return h, err
+}
+
 func (d digitalOcean) Add(ctx context.Context, zone string, r Record) (Progress, error) {
 	return nil, d.call(ctx, http.MethodPost, "/domains/"+zone+"/records",
-		map[string]any{"type": "TXT", "name": relativeName(r.Name, zone), "data": r.Value, "ttl": ttl}, nil)
+		map[string]any{"type": r.kind(), "name": relativeName(r.Name, zone), "data": r.Value, "ttl": ttl}, nil)
 }
 
 func (d digitalOcean) Remove(ctx context.Context, zone string, r Record) error {
-	var found struct {
-		Records []struct {
-			ID   int64  `json:"id"`
-			Data string `json:"data"`
-		} `json:"domain_records"`
-	}
-	if err := d.call(ctx, http.MethodGet, "/domains/"+zone+"/records?per_page=200&type=TXT&name="+url.QueryEscape(r.Name),
-		nil, &found); err != nil {
-		return err
-	}
-	for _, x := range found.Records {
-		if x.Data != r.Value { // a repeated request may have added the value twice
-			continue
-		}
-		if err := d.call(ctx, http.MethodDelete, fmt.Sprintf("/domains/%s/records/%d", zone, x.ID), nil, nil); err != nil {
-			return err
+	all, err := d.records(ctx, zone, r.Name, "&type="+r.kind())
+	for _, x := range all {
+		if err == nil && r.has(x.Data) { // a repeated request may have added the value twice
+			err = d.call(ctx, http.MethodDelete, fmt.Sprintf("/domains/%s/records/%d", zone, x.ID), nil, nil)
 		}
 	}
-	return nil
+	return err
 }

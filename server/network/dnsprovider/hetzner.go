@@ -1,9 +1,11 @@
 package dnsprovider
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
+	"net/url"
 	"time"
 
 	"paas/internal/wait"
@@ -22,7 +24,30 @@ func (h hetzner) Zone(ctx context.Context, name string) (string, error) {
 }
 
 func hetznerSet(zone string, r Record) string {
-	return "/zones/" + zone + "/rrsets/" + relativeName(r.Name, zone) + "/TXT"
+	return "/zones/" + zone + "/rrsets/" + relativeName(r.Name, zone) + "/" + r.kind()
+}
+
+func (h hetzner) Host(ctx context.Context, zone, name string) (host Host, err error) {
+	var found struct {
+		RRSets []struct {
+			Type    string
+			TTL     int // null means that of the zone
+			Records []struct{ Value string }
+		}
+	}
+	var defaults struct{ Zone struct{ TTL int } }
+	if err := h.call(ctx, http.MethodGet, "/zones/"+zone+"/rrsets?name="+url.QueryEscape(relativeName(name, zone)), nil, &found); err != nil {
+		return host, err
+	}
+	for _, set := range found.RRSets {
+		if set.TTL == 0 && defaults.Zone.TTL == 0 && err == nil {
+			err = h.call(ctx, http.MethodGet, "/zones/"+zone, nil, &defaults)
+		}
+		for _, r := range set.Records {
+			host.add(set.Type, r.Value, cmp.Or(set.TTL, defaults.Zone.TTL))
+		}
+	}
+	return host, err
 }
 
 // Add sets a TTL only for a new record set, because the API refuses one that differs from an existing set's.
@@ -51,7 +76,7 @@ func (h hetzner) change(ctx context.Context, zone, action string, r Record, body
 			Error  struct{ Message string }
 		}
 	}
-	body["records"] = []map[string]string{{"value": quoted(r.Value)}}
+	body["records"] = []map[string]string{{"value": r.data()}}
 	err := h.call(ctx, http.MethodPost, hetznerSet(zone, r)+"/actions/"+action, body, &out)
 	for err == nil && out.Action.Status == "running" {
 		if err := wait.Sleep(ctx, actionPoll); err != nil {

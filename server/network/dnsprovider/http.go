@@ -27,9 +27,10 @@ const (
 
 // apiClient sends requests to a provider's HTTP API.
 type apiClient struct {
-	base   string // URL without a trailing slash
-	client *http.Client
-	sign   func(r *http.Request, body []byte) error
+	base    string // URL without a trailing slash
+	client  *http.Client
+	limiter *Limiter
+	sign    func(r *http.Request, body []byte) error
 }
 
 // apiError is an error response of a provider.
@@ -92,6 +93,9 @@ func (c apiClient) send(ctx context.Context, method, path, kind string, body []b
 }
 
 func (c apiClient) sendOnce(ctx context.Context, method, path, kind string, body []byte) ([]byte, error) {
+	if err := c.limiter.wait(ctx); err != nil {
+		return nil, err
+	}
 	r, err := http.NewRequestWithContext(ctx, method, c.base+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err

@@ -183,3 +183,5 @@ func (f *fakeAPI) readRoute53(w http.ResponseWriter, format string, args ...any)
 	}
 	fmt.Fprintf(w, "<Response>"+format+"</Response>", args...)
 }
+
+func quoted(value string) string { return `"` + value + `"` }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -67,10 +68,42 @@ func (u rfc2136) Zone(ctx context.Context, name string) (string, error) {
 	})
 }
 
-func (u rfc2136) change(ctx context.Context, zone string, r Record, do func(m *dns.Msg, rr []dns.RR)) error {
+// Host first asks whether the name is in use (RFC 2136, 2.4.4), because a query would also return a wildcard's records.
+func (u rfc2136) Host(ctx context.Context, zone, name string) (h Host, err error) {
 	m := new(dns.Msg).SetUpdate(dns.Fqdn(zone))
-	do(m, []dns.RR{&dns.TXT{Hdr: dns.RR_Header{Name: dns.Fqdn(r.Name), Rrtype: dns.TypeTXT, Class: dns.ClassINET,
-		Ttl: ttl}, Txt: []string{r.Value}}})
+	m.NameUsed([]dns.RR{&dns.ANY{Hdr: dns.RR_Header{Name: dns.Fqdn(name)}}})
+	if answer, err := u.exchange(ctx, m, dns.RcodeNameError); err != nil || answer.Rcode == dns.RcodeNameError {
+		return h, err
+	}
+	for _, kind := range []uint16{dns.TypeA, dns.TypeAAAA} {
+		answer, err := u.query(ctx, name, kind)
+		if err != nil {
+			return h, err
+		}
+		if answer.Rcode == dns.RcodeRefused {
+			return h, fmt.Errorf("DNS server %s responded with REFUSED", u.server)
+		}
+		h.Indirect = h.Indirect || !answer.Authoritative // it is delegated
+		for _, rr := range answer.Answer {
+			if header := rr.Header(); strings.EqualFold(header.Name, dns.Fqdn(name)) {
+				h.add(dns.TypeToString[header.Rrtype], strings.TrimPrefix(rr.String(), header.String()), int(header.Ttl))
+			}
+		}
+	}
+	return h, nil
+}
+
+func (u rfc2136) change(ctx context.Context, zone string, r Record, do func(m *dns.Msg, rr []dns.RR)) error {
+	header := dns.RR_Header{Name: dns.Fqdn(r.Name), Rrtype: dns.StringToType[r.kind()], Class: dns.ClassINET, Ttl: ttl}
+	m := new(dns.Msg).SetUpdate(dns.Fqdn(zone))
+	switch header.Rrtype {
+	case dns.TypeA:
+		do(m, []dns.RR{&dns.A{Hdr: header, A: net.ParseIP(r.Value)}})
+	case dns.TypeAAAA:
+		do(m, []dns.RR{&dns.AAAA{Hdr: header, AAAA: net.ParseIP(r.Value)}})
+	default:
+		do(m, []dns.RR{&dns.TXT{Hdr: header, Txt: []string{r.Value}}})
+	}
 	_, err := u.exchange(ctx, m)
 	return err
 }
@@ -81,7 +114,7 @@ func (u rfc2136) Add(ctx context.Context, zone string, r Record) (Progress, erro
 	if err := u.change(ctx, zone, r, (*dns.Msg).Insert); err != nil {
 		return nil, err
 	}
-	answer, err := u.query(ctx, r.Name, dns.TypeTXT)
+	answer, err := u.query(ctx, r.Name, dns.StringToType[r.kind()])
 	if err == nil {
 		err = issuance.CheckDelegation(answer, zone, r.Name)
 	}

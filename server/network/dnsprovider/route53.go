@@ -59,11 +59,50 @@ func (a route53) Zone(ctx context.Context, name string) (string, error) {
 	})
 }
 
-// recordSet holds all TXT values of one name. Route 53 changes only whole sets.
+// recordSet holds all values of one name and type. Route 53 changes only whole sets.
 type recordSet struct {
 	Name, Type string
-	TTL        int
-	Records    []resourceRecord `xml:"ResourceRecords>ResourceRecord"`
+	// SetIdentifier is set if it has a routing policy.
+	SetIdentifier string `xml:",omitempty"`
+	TTL           int
+	// Records is empty for an alias.
+	Records []resourceRecord `xml:"ResourceRecords>ResourceRecord"`
+}
+
+// setsPath returns the path of a zone's record sets.
+func (a route53) setsPath(ctx context.Context, zone string) (string, error) {
+	id, err := a.zoneID(ctx, zone)
+	if err == nil && id == "" {
+		err = noZone(zone)
+	}
+	return "/hostedzone/" + id + "/rrset", err
+}
+
+// listSets returns the sets of a name. query must limit the response, which continues with the following names.
+func (a route53) listSets(ctx context.Context, path, name, query string) ([]recordSet, error) {
+	var listed struct {
+		Sets []recordSet `xml:"ResourceRecordSets>ResourceRecordSet"`
+	}
+	name = strings.Replace(name, "*", `\052`, 1) + "." // as Route 53 spells a wildcard
+	err := a.callXML(ctx, http.MethodGet, path+"?name="+url.QueryEscape(name)+query, nil, &listed)
+	return slices.DeleteFunc(listed.Sets, func(s recordSet) bool { return s.Name != name }), err
+}
+
+func (a route53) Host(ctx context.Context, zone, name string) (h Host, err error) {
+	path, err := a.setsPath(ctx, zone)
+	if err != nil {
+		return h, err
+	}
+	sets, err := a.listSets(ctx, path, name, "&maxitems=20")
+	for _, set := range sets {
+		if slices.Contains([]string{"A", "AAAA", "CNAME"}, set.Type) && (set.SetIdentifier != "" || len(set.Records) == 0) {
+			h.Indirect = true
+		}
+		for _, r := range set.Records {
+			h.add(set.Type, r.Value, set.TTL)
+		}
+	}
+	return h, err
 }
 
 type resourceRecord struct{ Value string }
@@ -97,25 +136,18 @@ func (a route53) Remove(ctx context.Context, zone string, r Record) error {
 
 // change creates or deletes one value, and returns the ID of the change.
 func (a route53) change(ctx context.Context, zone, action string, r Record) (string, error) {
-	id, err := a.zoneID(ctx, zone)
-	if err == nil && id == "" {
-		err = noZone(zone)
-	}
+	path, err := a.setsPath(ctx, zone)
 	if err != nil {
 		return "", err
 	}
-	path := "/hostedzone/" + id + "/rrset"
-	own := recordSet{Name: r.Name + ".", Type: "TXT", TTL: ttl, Records: []resourceRecord{{quoted(r.Value)}}}
-	var listed struct {
-		Sets []recordSet `xml:"ResourceRecordSets>ResourceRecordSet"`
-	}
-	listErr := a.callXML(ctx, http.MethodGet, path+"?maxitems=1&name="+url.QueryEscape(own.Name)+"&type=TXT", nil, &listed)
+	own := recordSet{Name: r.Name + ".", Type: r.kind(), TTL: ttl, Records: []resourceRecord{{r.data()}}}
+	listed, listErr := a.listSets(ctx, path, r.Name, "&type="+own.Type+"&maxitems=1")
 	if listErr != nil && !hasStatus(listErr, http.StatusForbidden) {
 		return "", listErr
 	}
 	changes := []setChange{{action, own}} // fails if the name has other values
-	if len(listed.Sets) > 0 && listed.Sets[0].Name == own.Name && listed.Sets[0].Type == own.Type {
-		changes = replaceSet(listed.Sets[0], action, own.Records[0])
+	if len(listed) > 0 && listed[0].Type == own.Type {
+		changes = replaceSet(listed[0], action, r)
 	}
 	var info struct {
 		ID string `xml:"ChangeInfo>Id"`
@@ -132,11 +164,11 @@ func (a route53) change(ctx context.Context, zone, action string, r Record) (str
 
 // replaceSet returns the changes that create or delete one value of old. They are atomic, and fail if another program
 // has changed the set meanwhile.
-func replaceSet(old recordSet, action string, value resourceRecord) []setChange {
+func replaceSet(old recordSet, action string, r Record) []setChange {
 	next := old
-	next.Records = slices.DeleteFunc(slices.Clone(old.Records), func(x resourceRecord) bool { return x == value })
+	next.Records = slices.DeleteFunc(slices.Clone(old.Records), func(x resourceRecord) bool { return r.has(x.Value) })
 	if action == "CREATE" {
-		next.Records = append(next.Records, value)
+		next.Records = append(next.Records, resourceRecord{r.data()})
 	}
 	if len(next.Records) == 0 {
 		return []setChange{{"DELETE", old}}

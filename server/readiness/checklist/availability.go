@@ -106,6 +106,26 @@ func checkServers(st *cluster.State) *api.ChecklistItem {
 	return done(fmt.Sprintf("%d servers survive the loss of any zone", servers))
 }
 
+// checkEntry applies only with several routers.
+func checkEntry(st *cluster.State, e *api.Entry) *api.ChecklistItem {
+	const risk = "visitors who use a lost router's address get no response"
+	routers := 0
+	for n := range st.Nodes() {
+		if n.Router {
+			routers++
+		}
+	}
+	switch {
+	case e == nil || routers < 2:
+		return nil
+	case e.Kind == api.EntryNone:
+		return open(e.Text, risk, "paas help failover-address")
+	case len(e.Routers) < 2:
+		return open(e.Text, risk, "paas cluster status")
+	}
+	return done(e.Text)
+}
+
 // checkStandbys applies only with enough servers for a failover. With fewer, a standby makes an outage more likely.
 func checkStandbys(st *cluster.State) *api.ChecklistItem {
 	servers := 0

@@ -18,7 +18,8 @@ type Certificates struct {
 }
 
 // Evaluate returns the items that apply to a cluster: first those that protect data, then access, then availability.
-func Evaluate(st *cluster.State, certs Certificates) []api.ChecklistItem {
+// entry is nil if it is unknown.
+func Evaluate(st *cluster.State, certs Certificates, entry *api.Entry) []api.ChecklistItem {
 	var all []api.ChecklistItem
 	add := func(id, title string, item *api.ChecklistItem) {
 		if item != nil {
@@ -35,6 +36,7 @@ func Evaluate(st *cluster.State, certs Certificates) []api.ChecklistItem {
 	add("http-checks", "HTTP checks", checkHealthChecks(st))
 	add("redundant-replicas", "Redundant replicas", checkReplicas(st))
 	add("redundant-servers", "Redundant servers", checkServers(st))
+	add("failover-address", "Failover address", checkEntry(st, entry))
 	add("database-standbys", "Database standbys", checkStandbys(st))
 	add("database-connections", "Database connections", checkConnections(st))
 	return all

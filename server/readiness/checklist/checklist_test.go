@@ -18,6 +18,7 @@ type scenario struct {
 	*cluster.Draft
 	t     *testing.T
 	certs Certificates
+	entry *api.Entry
 }
 
 func newScenario(t *testing.T) *scenario {
@@ -36,7 +37,7 @@ func (s *scenario) servers(zones ...string) {
 		s.RemoveNode(n.ID)
 	}
 	for i, zone := range zones {
-		s.PutNode(cluster.Node{ID: cluster.NodeID(fmt.Sprint("n", i)), Zone: zone, Server: true})
+		s.PutNode(cluster.Node{ID: cluster.NodeID(fmt.Sprint("n", i)), Zone: zone, Server: true, Router: true})
 	}
 }
 
@@ -51,7 +52,7 @@ func (s *scenario) web(app cluster.App, replicas int, check cluster.CheckKind) {
 func (s *scenario) want(id string, state api.ChecklistState, text string) {
 	s.t.Helper()
 	var got api.ChecklistItem
-	for _, item := range Evaluate(s.State(), s.certs) {
+	for _, item := range Evaluate(s.State(), s.certs, s.entry) {
 		if item.ID == id {
 			got = item
 		}
@@ -150,6 +151,18 @@ func TestServersMustKeepAQuorum(t *testing.T) {
 		s.servers(strings.Fields(zones)...)
 		s.want("redundant-servers", want, "")
 	}
+}
+
+func TestSeveralRoutersNeedAFailoverAddress(t *testing.T) {
+	s := newScenario(t)
+	s.entry = &api.Entry{Kind: api.EntryNone}
+	s.want("failover-address", "", "")
+	s.servers("a", "b", "c")
+	s.want("failover-address", "open", "paas help failover-address")
+	s.entry = &api.Entry{Kind: api.EntryFloating, Routers: []cluster.NodeID{"n0"}}
+	s.want("failover-address", "open", "paas cluster status")
+	s.entry.Routers = append(s.entry.Routers, "n1")
+	s.want("failover-address", "done", "")
 }
 
 func TestStandbysAreAdvisedOnlyWhereTheyCanTakeOver(t *testing.T) {

@@ -12,6 +12,8 @@ import (
 type Config struct {
 	// Uncertified returns the public domains that are served without a public certificate.
 	Uncertified func(*cluster.State) []string
+	// Entry returns how visitors reach the routers, or nil if that is unknown.
+	Entry func(*cluster.State) *api.Entry
 }
 
 // Service implements api.ChecklistService.
@@ -33,5 +35,6 @@ func (s *Service) Checklist(ctx context.Context) ([]api.ChecklistItem, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Evaluate(st, Certificates{ACME: s.EffectiveSettings(st).Directory() != "", Missing: s.config.Uncertified(st)}), nil
+	certs := Certificates{ACME: s.EffectiveSettings(st).Directory() != "", Missing: s.config.Uncertified(st)}
+	return Evaluate(st, certs, s.config.Entry(st)), nil
 }

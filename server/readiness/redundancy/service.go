@@ -23,6 +23,8 @@ const (
 // Config configures a Service.
 type Config struct {
 	Backups whatif.Backups
+	// Entry returns how visitors reach the routers, or nil if that is unknown.
+	Entry func(*cluster.State) *api.Entry
 }
 
 // Service implements api.WhatIfService.
@@ -70,7 +72,8 @@ func (s *Service) WhatIf(ctx context.Context, q api.WhatIfQuery) (*api.WhatIf, e
 	if err != nil {
 		return nil, err
 	}
-	return p.Report(whatif.View{State: st, Backups: s.config.Backups, Rights: rest.ActorFrom(ctx).EffectiveRights(), Now: time.Now()}), nil
+	return p.Report(whatif.View{State: st, Backups: s.config.Backups, Entry: s.config.Entry(st),
+		Rights: rest.ActorFrom(ctx).EffectiveRights(), Now: time.Now()}), nil
 }
 
 func (s *Service) predict(ctx context.Context, in whatif.Input, scenario whatif.Scenario) (*whatif.Prediction, error) {

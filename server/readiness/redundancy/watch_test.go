@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paas/api"
 	"paas/cluster"
 	"paas/internal/testutil/scale"
 	"paas/server/control"
@@ -20,7 +21,7 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T) fixture {
-	f := fixture{New(controltest.New(t), Config{}), t}
+	f := fixture{New(controltest.New(t), Config{Entry: func(*cluster.State) *api.Entry { return nil }}), t}
 	for i := range 3 {
 		n := scale.Node(i)
 		n.Server, n.Zone = true, "a"

@@ -20,6 +20,8 @@ var adviceTexts = []struct{ id, text string }{
 	{"down", "bring back or replace the servers that are down"},
 	{"servers", "run at least 3 servers, with fewer than half of them in any zone"},
 	{"routers", "run a router on another node, in another zone"},
+	{"entry", "lead visitors away from a lost router, with a floating address, DNS records or a load balancer"},
+	{"entry-routers", "find out why visitors cannot fail over to the other routers"},
 	{"standby", "add a standby to APPS"},
 	{"resume", "resume the automatic failover of APPS"},
 	{"pair", "keep the standby of APPS in sync, and in another zone than its primary"},

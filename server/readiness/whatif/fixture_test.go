@@ -19,6 +19,7 @@ type world struct {
 	// copies has the age of the newest backup on each server, and in the bucket under "".
 	copies map[cluster.NodeID]time.Duration
 	state  *api.StateBackup
+	entry  *api.Entry
 }
 
 // newWorld has the nodes h1, h2 … with 1 GiB in the given zones. The first 3 are servers and routers.
@@ -120,5 +121,5 @@ func (w *world) ask(flags string) (*api.WhatIf, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.Report(View{State: w.State(), Backups: w, Rights: w.rights, Now: scale.Now()}), nil
+	return p.Report(View{State: w.State(), Backups: w, Entry: w.entry, Rights: w.rights, Now: scale.Now()}), nil
 }

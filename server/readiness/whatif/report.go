@@ -25,8 +25,10 @@ type View struct {
 	// State has the bucket and the archives. Backups is called only if there are any.
 	State   *cluster.State
 	Backups Backups
-	Rights  cluster.Rights
-	Now     time.Time
+	// Entry is how visitors reach the routers, or nil if that is unknown.
+	Entry  *api.Entry
+	Rights cluster.Rights
+	Now    time.Time
 }
 
 // report is the state of one call of Report.
@@ -72,6 +74,7 @@ func (r *report) capacity() api.CapacityForecast {
 func (r *report) describe(l *loss) api.LossForecast {
 	f := api.LossForecast{Title: l.title, Worst: l.worst, Untried: l.untried, Survives: l.survives(), Roles: l.left}
 	r.adviseRoles(l)
+	f.Visitors = r.visitors(l)
 	for app := range r.st.Apps() {
 		x := l.apps[app.Name]
 		if x == nil && app.Service == nil {
@@ -116,6 +119,8 @@ const notRunning = "it is not running now"
 func summarize(f *api.LossForecast) string {
 	var parts []string
 	switch {
+	case f.Survives && f.Visitors != nil && f.Visitors.Effect.Lasts():
+		return "the cluster survives, but visitors may not reach it"
 	case f.Survives:
 		return "the cluster survives"
 	case f.Roles.ServersLeft == 0:
