@@ -133,7 +133,8 @@ func (s *Server) assembleNodes(c Config) (domains *certs.Manager, sessions *mesh
 	if err != nil {
 		return nil, nil, err
 	}
-	s.fleet = fleet.New(s.Plane, fleet.Config{Welcome: s.settings.Welcome, Samples: s.observer.AddSamples})
+	s.fleet = fleet.New(s.Plane, fleet.Config{Welcome: s.settings.Welcome, Samples: s.observer.AddSamples, Peers: s.peers,
+		Dial: c.Overrides.Dial})
 	domains = certs.New(s.Plane, certs.Config{Asker: c.Overrides.Prober, HTTPSPort: c.PublicHTTPS,
 		Edge: s.trust.edge, Routes: s.fleet.Assigner().Routes})
 	sessions = mesh.NewSessionServer(mesh.SessionServerConfig{

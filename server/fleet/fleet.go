@@ -17,6 +17,10 @@ type Config struct {
 	Welcome func() mesh.Welcome
 	// Samples receives the metrics that a node reports; nil drops them.
 	Samples func(cluster.NodeID, []metric.SampleSet, time.Time)
+	// Peers reaches the other servers. With nil, silent nodes are not probed.
+	Peers *control.Peering
+	// Dial connects to the port of a node; nil means the host's network.
+	Dial mesh.DialFunc
 }
 
 // New returns a Fleet. It starts nothing.
@@ -25,7 +29,7 @@ func New(p *control.Plane, c Config) *Fleet {
 		c.Samples = func(cluster.NodeID, []metric.SampleSet, time.Time) {}
 	}
 	return &Fleet{
-		Plane: p, welcome: c.Welcome, onSamples: c.Samples,
+		Plane: p, welcome: c.Welcome, onSamples: c.Samples, peers: c.Peers, dial: c.Dial,
 		assign: NewAssigner(p), crashLogs: newCrashLogs(), spaces: newSpaces(p.Self), lives: newLives(), loads: NewLoads(),
 		canaries: newCanaries(), unplaced: newUnplaced(), oneOffs: &OneOffs{}, volumes: &VolumeReports{},
 		routed:  make(chan struct{}, 1),
@@ -48,6 +52,7 @@ func (f *Fleet) Part() control.Part {
 			{Name: "leases", Run: f.watchLeases},
 			{Name: "space", Run: (&diskWatch{f.Plane, f.spaces}).Run},
 		},
+		Routes: []control.PeerRoute{control.ServerRoute("GET "+probePath+"{node}", f.serveProbe)},
 		API: func(s *api.Services) {
 			s.Nodes, s.Usage = &nodeService{f.Plane, f}, &usageService{f.Plane, f.loads}
 			s.NodeLists = &nodeListService{nodeService: &nodeService{f.Plane, f}}

@@ -43,13 +43,15 @@ func (f *Fleet) watchLeases(ctx context.Context) error {
 // keeps its term through it. lastResume returns the end of the latest such pause.
 func (f *Fleet) expireLeases(ctx context.Context, lastResume func() time.Time) {
 	begun := f.newTermStart(time.Now())
+	hosts := &probes{fleet: f, byNode: map[cluster.NodeID]*probe{}}
+	defer hosts.work.Wait()
 	var backoff wait.Backoff
 	for {
 		now := time.Now() // first, so that it includes no pause that lastResume omits
 		if resumed := lastResume(); resumed.After(begun.at) {
 			begun = termStart{at: resumed}
 		}
-		next, err := f.checkLeases(ctx, begun, now)
+		next, err := f.checkLeases(ctx, begun, hosts, now)
 		if err != nil {
 			next = time.Now().Add(backoff.Next())
 			if ctx.Err() == nil {
@@ -91,7 +93,7 @@ func leaseEnd(heard, awake time.Time, lease time.Duration) time.Time {
 }
 
 // checkLeases records each change of a node's state, and returns the time of the next check.
-func (f *Fleet) checkLeases(ctx context.Context, begun termStart, now time.Time) (next time.Time, err error) {
+func (f *Fleet) checkLeases(ctx context.Context, begun termStart, hosts *probes, now time.Time) (next time.Time, err error) {
 	next = now.Add(time.Hour)
 	st := f.Store.State()
 	f.forgetRemoved(st)
@@ -101,7 +103,16 @@ func (f *Fleet) checkLeases(ctx context.Context, begun termStart, now time.Time)
 	proposals.SetLimit(maxStateProposals)
 	defer func() { err = errors.Join(err, proposals.Wait()) }()
 	for n := range st.Nodes() {
-		ends := leaseEnd(f.lastHeard(n, begun), begun.awake, lease)
+		heard, lease := f.lastHeard(n, begun), lease
+		if f.peers != nil && n.State == cluster.NodeUp && n.ID != f.Self && n.Address != "" && st.NodeCount() <= maxProbedNodes {
+			if due := heard.Add(probeAfter); now.Before(due) {
+				next = cluster.Earlier(next, due)
+			}
+			if hosts.gone(ctx, n, heard, now) {
+				lease -= mesh.NodeLease - probeAfter - probeTime
+			}
+		}
+		ends := leaseEnd(heard, begun.awake, lease)
 		if n.State == cluster.NodeUp && ends.Before(reconnected) {
 			ends = cluster.Earlier(reconnected, ends.Add(maxReconnectWait))
 		}
@@ -119,7 +130,8 @@ func (f *Fleet) checkLeases(ctx context.Context, begun termStart, now time.Time)
 			continue
 		}
 		state := cluster.NodeDown
-		if now.Before(ends) {
+		// A lease that a probe has ended does not bring the node back.
+		if now.Before(ends) && (n.State != cluster.NodeDown || !hosts.ended(n.ID, heard)) {
 			state, next = cluster.NodeUp, cluster.Earlier(next, ends)
 			if check := ends.Add(-leaseCheck); now.Before(check) {
 				next = cluster.Earlier(next, check)

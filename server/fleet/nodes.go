@@ -20,6 +20,8 @@ import (
 type Fleet struct {
 	*control.Plane
 	welcome   func() mesh.Welcome
+	peers     *control.Peering
+	dial      mesh.DialFunc
 	assign    *Assigner
 	crashLogs *CrashLogs
 	spaces    *Spaces
@@ -33,7 +35,8 @@ type Fleet struct {
 	onSamples func(cluster.NodeID, []metric.SampleSet, time.Time)
 	// routed has capacity 1. NodeRouter signals it to wake the scheduler when a router's status changes.
 	routed chan struct{}
-	// heard has capacity 1. NodeAlive signals it to wake watchLeases on a heartbeat of a node that is not up.
+	// heard has capacity 1. NodeAlive signals it to wake watchLeases on a heartbeat of a node that is not up, and
+	// so does the end of a probe.
 	heard chan struct{}
 	// hung has capacity 1. NodeRouter signals it when a status lists a hung replica.
 	hung chan struct{}
