@@ -99,13 +99,23 @@ func unhealthyFields(ctx context.Context, o *display.Output, apps api.AppListSer
 	return fields
 }
 
+// appWithAlerts is the status of an app as JSON.
+type appWithAlerts struct {
+	*api.AppInfo
+	Alerts []cluster.Alert `json:"alerts,omitempty"`
+}
+
 func appStatus(ctx context.Context, in *command.Invocation) error {
 	app, err := in.Client.App(ctx, in.App)
 	if err != nil {
 		return err
 	}
+	alerts, err := observe.AlertsOf(ctx, in.Client, app)
+	if err != nil && cluster.KindOf(err) != cluster.KindForbidden { // the rest of the status is still useful
+		in.Out.Warnf("the alerts could not be read: %s", format.OneLine(err.Error()))
+	}
 	if in.Out.JSON {
-		return in.Out.Object(app)
+		return in.Out.Object(appWithAlerts{app, alerts})
 	}
 	if c := app.Child; app.IsReview() {
 		in.Out.Notef("%s is the review app of %s of %s; see: paas reviews -a %[3]s\n", app.Name, c.Review.Describe(), c.Parent)
@@ -128,6 +138,7 @@ func appStatus(ctx context.Context, in *command.Invocation) error {
 	if o.OutTTY {
 		o.Fields([][2]string{{"  scale", formation(list)}, {"  domains", domains(app)}})
 	}
+	printAlerts(o, alerts)
 	routing.WarnMaintenance(in, list)
 	printStopped(in, list)
 	printAsleep(in, list)
@@ -151,6 +162,17 @@ func appStatus(ctx context.Context, in *command.Invocation) error {
 			api.RecoveryCommand(app.Name))
 	}
 	return nil
+}
+
+// printAlerts keeps the alerts out of piped output, in which scripts take every line after the first for a replica.
+func printAlerts(o *display.Output, alerts []cluster.Alert) {
+	for _, field := range observe.AlertFields(o, alerts) {
+		if o.OutTTY {
+			o.Fields([][2]string{{"  " + strings.ToLower(field[0]), field[1]}})
+		} else {
+			o.Warnf("%s", field[1])
+		}
+	}
 }
 
 // printLoad prints the app's current load, if it is known.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/cli/observe"
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/cluster/logline"
@@ -187,17 +188,11 @@ func (s *server) addReplicas(ctx context.Context, app *api.AppInfo, out *statusR
 
 // addAlerts adds the alerts of the app, of what it links to, and of the cluster.
 func (s *server) addAlerts(ctx context.Context, app *api.AppInfo, out *statusResult) error {
-	all, err := s.client.Status(ctx)
-	if err != nil {
-		return err
+	all, err := observe.AlertsOf(ctx, s.client, app)
+	for _, a := range all {
+		out.Alerts = append(out.Alerts, fmt.Sprintf("%s %s since %s: %s", a.Severity, a.Rule, format.Minute(a.Since), a.Summary))
 	}
-	for _, a := range all.Alerts {
-		of := cluster.AppName(a.Labels["app"])
-		if of == "" || of == app.Name || slices.ContainsFunc(app.Links, func(l cluster.Link) bool { return l.To == of }) {
-			out.Alerts = append(out.Alerts, fmt.Sprintf("%s %s since %s: %s", a.Severity, a.Rule, format.Minute(a.Since), a.Summary))
-		}
-	}
-	return nil
+	return err
 }
 
 // addLog adds the newest lines of the replicas, unless a failure has its own.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -253,7 +254,20 @@ func parseSilence(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// AlertFields returns the firing alerts as fields of the cluster's status.
+// AlertsOf returns the firing alerts of an app, of what it links to, and of the cluster. The server omits those that the
+// caller may not see.
+func AlertsOf(ctx context.Context, c *api.Client, app *api.AppInfo) ([]cluster.Alert, error) {
+	s, err := c.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(s.Alerts, func(a cluster.Alert) bool {
+		of := cluster.AppName(a.Labels["app"])
+		return of != "" && of != app.Name && !slices.ContainsFunc(app.Links, func(l cluster.Link) bool { return l.To == of })
+	}), nil
+}
+
+// AlertFields returns the firing alerts as fields of a status.
 func AlertFields(o *display.Output, alerts []cluster.Alert) (fields [][2]string) {
 	for i, a := range alerts {
 		if i == 5 {
