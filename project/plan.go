@@ -100,7 +100,7 @@ func Refusal(plan *api.ProjectPlan) error {
 		first := plan.Verdict.Unplaced[0]
 		return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", message).
 			Because("no node has room for %s.%d of %s", first.Type, first.Slot, first.App).
-			WithHint("lower its memory reservation, or add a node: paas join create")
+			WithHint("lower the reservation that the plan names, or add a node: paas join create")
 	}
 	return nil
 }

@@ -32,14 +32,18 @@ var filters = []filter{
 	{"outside its constraints", func(h *host, d demand) bool { return d.refusing(h) == nil }, func(h *host, d demand) string {
 		return d.refusing(h).Explain(h.node)
 	}},
-	{"short of memory", func(h *host, d demand) bool { return d.MemoryBytes <= h.freeMemory() }, func(h *host, d demand) string {
+	{"short of memory", admitsMemory, func(h *host, d demand) string {
 		return fmt.Sprintf("%s free, needs %s", format.Memory(max(0, h.freeMemory())), format.Memory(d.MemoryBytes))
 	}},
-	{"short of CPU", func(h *host, d demand) bool { return d.CPUMilli == 0 || d.CPUMilli <= h.freeCPU() }, func(h *host, d demand) string {
+	{"short of CPU", admitsCPU, func(h *host, d demand) string {
 		return fmt.Sprintf("%dm CPU free, needs %dm", max(0, h.freeCPU()), d.CPUMilli)
 	}},
 	{"short of disk space", admitsData, explainData},
 }
+
+func admitsMemory(h *host, d demand) bool { return d.MemoryBytes <= h.freeMemory() }
+
+func admitsCPU(h *host, d demand) bool { return d.CPUMilli == 0 || d.CPUMilli <= h.freeCPU() }
 
 func admitsData(h *host, d demand) bool {
 	return (d.diskBytes == 0 || d.diskBytes <= h.freeDisk || d.compressible && h.compresses) &&

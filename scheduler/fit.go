@@ -14,19 +14,35 @@ import (
 // serving release does not have, and an app that serves nothing yet, need no
 // room. It looks at the room that is reserved now, less what the change frees.
 func Fit(s *cluster.State, app cluster.AppName, quantities map[cluster.ProcessType]int) []cluster.Unplaced {
+	return fit(s, app, quantities).plan.Unplaced
+}
+
+// LackToFit returns what the first replica that Fit reports lacks.
+func LackToFit(s *cluster.State, app cluster.AppName, quantities map[cluster.ProcessType]int) Lack {
+	p := fit(s, app, quantities)
+	for _, n := range p.needs {
+		if len(p.plan.Unplaced) > 0 && n.group.typ == p.plan.Unplaced[0].Type {
+			return p.world.lack(n.group.demand)
+		}
+	}
+	return Lack{}
+}
+
+// fit returns the pass that has placed the replicas of Fit.
+func fit(s *cluster.State, app cluster.AppName, quantities map[cluster.ProcessType]int) *pass {
+	p := &pass{state: s, world: newWorld(s)}
 	a, err := s.App(app)
 	if err != nil {
-		return nil
+		return p
 	}
 	changed := *a
 	changed.Formation = cluster.CloneConfig(a.Formation)
 	for t, n := range quantities {
 		changed.Formation[t] = n
 	}
-	p := &pass{state: s, world: newWorld(s)}
 	v, ok := p.view(&changed)
 	if !ok || v.target == nil {
-		return nil
+		return p
 	}
 	p.freeExcess(v)
 	for _, g := range v.groups {
@@ -35,7 +51,7 @@ func Fit(s *cluster.State, app cluster.AppName, quantities map[cluster.ProcessTy
 		}
 	}
 	p.placeNeeds()
-	return p.plan.Unplaced
+	return p
 }
 
 // NeverFits returns, node by node, why no node could run a process even if it were empty; nil if one could.

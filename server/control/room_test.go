@@ -1,23 +1,52 @@
 package control
 
 import (
+	"context"
 	"testing"
 
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/scheduler"
 )
 
-func TestRoomFixesNameOnlyOversizedAppsThatTheCallerSees(t *testing.T) {
+const (
+	shrinkIdle = "shrink idle, which reserves 256 MiB and uses 16 MiB: paas ps resize web --suggested -a idle"
+	lessCPU    = "reserve less CPU for busy, whose replicas reserve 1500m: paas ps resize web --cpu CORES -a busy"
+)
+
+// crowded returns a state with 3 apps, and the context of a user who sees 2 of them.
+func crowded(t *testing.T) (context.Context, *cluster.State) {
 	d := new(cluster.State).Draft(1)
-	for app, mib := range map[cluster.AppName]int64{"idle": 16, "busy": 200, "hidden": 8} {
+	for app, has := range map[cluster.AppName]struct{ mib, milli int64 }{"idle": {16, 0}, "busy": {200, 1500}, "hidden": {8, 2000}} {
 		d.PutApp(cluster.App{Name: app, Current: 1})
-		d.PutRelease(cluster.Release{App: app, Version: 1, Processes: map[cluster.ProcessType]cluster.Process{"web": {MemoryBytes: 256 << 20}}})
+		d.PutRelease(cluster.Release{App: app, Version: 1,
+			Processes: map[cluster.ProcessType]cluster.Process{"web": {MemoryBytes: 256 << 20, CPUMilli: has.milli}}})
 		d.PutAllocation(cluster.Allocation{ID: cluster.AllocationID(app), App: app, Type: "web", Release: 1,
-			Observed: cluster.Observation{State: cluster.AllocationHealthy, UsedBytes: mib << 20}})
+			Observed: cluster.Observation{State: cluster.AllocationHealthy, UsedBytes: has.mib << 20}})
 	}
-	ann := rest.Actor{Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"idle", "busy"}}
-	got := RoomFixes(rest.WithActor(t.Context(), ann), d.State()).String()
-	if got != "shrink idle, which reserves 256 MiB and uses 16 MiB: paas ps resize web --suggested -a idle" {
-		t.Errorf("got %q", got)
+	return rest.WithActor(t.Context(), rest.Actor{Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"idle", "busy"}}), d.State()
+}
+
+func TestRoomFixesNameOnlyOversizedAppsThatTheCallerSees(t *testing.T) {
+	ctx, st := crowded(t)
+	for lack, want := range map[scheduler.Lack]string{{Memory: true}: shrinkIdle, {CPU: true}: lessCPU, {}: "",
+		{Memory: true, Oversized: true}: ""} {
+		if got := RoomFixes(ctx, st, lack).String(); got != want {
+			t.Errorf("for %+v, got %q, want %q", lack, got, want)
+		}
+	}
+}
+
+func TestADatabaseGetsAdviceOnMemoryOnlyIfItLacksMemory(t *testing.T) {
+	ctx, st := crowded(t)
+	refusal := cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "there is no room")
+	for e, want := range map[*cluster.Error]int{
+		refusal.WithFlags("choose a smaller one", "plan=PLAN"):            2,
+		refusal.WithFix("see the nodes' sizes", "paas nodes"):             1,
+		(&scheduler.Shortage{Reason: "full", Disk: true}).Refuse(refusal): 1,
+	} {
+		if got := WithRoomFixes(ctx, st, e).(*cluster.Error).AllFixes(); len(got) != want {
+			t.Errorf("%q became %q", e.Hint, got)
+		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/cluster/logline"
+	"paas/scheduler"
 	"paas/server/control"
 	"paas/server/deploy/diagnosis"
 	"paas/server/deploy/releaseplan"
@@ -197,7 +198,7 @@ func (w *watcher) tellMisfits(ctx context.Context, st *cluster.State, x *cluster
 		w.stuck[u.Type] = true
 		w.r.Warn(fmt.Sprintf("%s.%d cannot be placed yet: %s%s", u.Type, u.Slot, strings.Join(u.Reasons, "; "), wait))
 		if wait != "" {
-			for _, fix := range control.RoomFixes(ctx, st) {
+			for _, fix := range control.RoomFixes(ctx, st, scheduler.LackOf(st, w.app, x.Release, u.Type)) {
 				w.r.Offer(fix)
 			}
 		}
@@ -331,7 +332,7 @@ func (w *watcher) outcome(ctx context.Context, st *cluster.State, x *cluster.Dep
 	}
 	all = diagnosis.Advice(st, x, log).Or(all...)
 	if kind == cluster.KindUnplaceable || f.Symptom.Evicted {
-		all = control.RoomFixes(ctx, st).Or(cluster.NewFix("check the free capacity", "paas nodes"))
+		all = control.RoomFixes(ctx, st, lackOf(st, x, f)).Or(cluster.NewFix("check the free capacity", "paas nodes"))
 	}
 	if r, err := st.Release(x.App, x.Release); err == nil && r.RollbackOf != 0 && f.Code == codeReleaseFailed && f.ExitCode != 0 {
 		skip := cluster.FlagFix("if it refuses newer migrations, repeat the rollback without it", "skip-release-command")

@@ -13,6 +13,7 @@ import (
 	"paas/cluster/format"
 	"paas/project"
 	"paas/project/compose"
+	"paas/scheduler"
 	"paas/server/control"
 )
 
@@ -160,7 +161,7 @@ func (m *Manager) planRest(ctx context.Context, a *control.Attempt, in api.Proje
 	if !plan.Changed() { // such as a repeated apply that has waited for the first
 		id = ""
 	}
-	if err := applicable(plan, id); err != nil || before.covers(risks) {
+	if err := applicable(plan, scheduler.Lack{}, id); err != nil || before.covers(risks) { // Refusal has covered a lack of room
 		return plan, err
 	}
 	return plan, a.Save(ctx, risks)

@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/effect"
+	"paas/scheduler"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/store/command"
@@ -76,7 +77,8 @@ func (m *Manager) PlanProject(ctx context.Context, in api.Project) (*api.Project
 		return nil, err
 	}
 	m.awaitCleanup(ctx, in)
-	return m.plan(ctx, in)
+	plan, _, err := m.plan(ctx, in)
+	return plan, err
 }
 
 // awaitCleanup waits a little for what an interrupted apply is still undoing, so that the next one can start at once.
@@ -94,19 +96,25 @@ func (m *Manager) awaitCleanup(ctx context.Context, in api.Project) {
 	})
 }
 
-func (m *Manager) plan(ctx context.Context, in api.Project) (*api.ProjectPlan, error) {
+// plan also returns what the first replica lacks for which no node has room.
+func (m *Manager) plan(ctx context.Context, in api.Project) (*api.ProjectPlan, scheduler.Lack, error) {
 	st, err := m.ReadState(ctx)
 	if err != nil {
-		return nil, err
+		return nil, scheduler.Lack{}, err
 	}
-	return m.PlanIn(ctx, st, in)
+	return m.planIn(ctx, st, in)
 }
 
 // PlanIn is PlanProject for a state that may be simulated.
 func (m *Manager) PlanIn(ctx context.Context, st *cluster.State, in api.Project) (*api.ProjectPlan, error) {
+	plan, _, err := m.planIn(ctx, st, in)
+	return plan, err
+}
+
+func (m *Manager) planIn(ctx context.Context, st *cluster.State, in api.Project) (_ *api.ProjectPlan, lack scheduler.Lack, _ error) {
 	p, err := m.beginIn(ctx, st, in, nil)
 	if err != nil {
-		return nil, err
+		return nil, lack, err
 	}
 	p.settleDeployments()
 	p.prepare(ctx)
@@ -122,9 +130,9 @@ func (m *Manager) PlanIn(ctx context.Context, st *cluster.State, in api.Project)
 	}
 	plan := p.result()
 	if noteProject(st, plan); len(plan.Refusals) == 0 {
-		plan.Verdict = p.verdict()
+		plan.Verdict, lack = p.verdict()
 	}
-	return plan, nil
+	return plan, lack, nil
 }
 
 func (m *Manager) PrepareProject(ctx context.Context, in api.Project, send func(api.Progress)) (*api.DeployResult, error) {
@@ -141,9 +149,9 @@ func (m *Manager) PrepareProject(ctx context.Context, in api.Project, send func(
 	if in.MoveData {
 		ctx = control.WithConsent(ctx, effect.Any)
 	}
-	plan, err := m.plan(ctx, in)
+	plan, lack, err := m.plan(ctx, in)
 	if err == nil { // the store would refuse an effect only when the project is partly applied
-		err = cmp.Or(control.WithRoomFixes(ctx, m.Store.State(), applicable(plan, in.IfPlan)),
+		err = cmp.Or(control.WithFixesForLack(ctx, m.Store.State(), lack, applicable(plan, lack, in.IfPlan)),
 			confirmWithApply(m.By(ctx).Terms.Check(plan.Effects), in.Name))
 	}
 	if err != nil {
@@ -167,7 +175,7 @@ func (m *Manager) PrepareProject(ctx context.Context, in api.Project, send func(
 }
 
 // applicable returns the reason why a plan cannot be applied.
-func applicable(plan *api.ProjectPlan, id string) error {
+func applicable(plan *api.ProjectPlan, lack scheduler.Lack, id string) error {
 	const refusal = "nothing was applied"
 	switch {
 	case id != "" && !plan.Within(id):
@@ -181,9 +189,22 @@ func applicable(plan *api.ProjectPlan, id string) error {
 		first := plan.Verdict.Unplaced[0]
 		return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", refusal).
 			Because("no node has room for %s.%d of %s", first.Type, first.Slot, first.App).
-			WithFix("lower its memory reservation, or add a node", "paas join create")
+			WithFix(roomAdvice(lack), "paas join create")
 	}
 	return nil
+}
+
+// roomAdvice returns what to do about a service for which no node has room.
+func roomAdvice(lack scheduler.Lack) string {
+	switch {
+	case lack.Memory && lack.CPU:
+		return "lower its memory and CPU reservations, or add a node"
+	case lack.Memory:
+		return "lower its memory reservation, or add a node"
+	case lack.CPU:
+		return "lower its CPU reservation, or add a node"
+	}
+	return "check its constraints and the state of the nodes, or add a node"
 }
 
 // result returns the plan that a pass has made.

@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/scheduler"
 	"paas/server/control"
 	"paas/server/readiness/whatif"
 )
@@ -16,8 +17,9 @@ import (
 // maxNodeTrials bounds the nodes whose loss is tried, largest first. Each trial is a pass over the whole cluster.
 const maxNodeTrials = 5
 
-// verdict runs the scheduler on the planned state, and again without each zone and without the largest nodes.
-func (p *pass) verdict() *api.PlanVerdict {
+// verdict runs the scheduler on the planned state, and again without each zone and without the largest nodes. It
+// also returns what the first replica without a node lacks.
+func (p *pass) verdict() (*api.PlanVerdict, scheduler.Lack) {
 	v := &api.PlanVerdict{Tolerates: "nothing"}
 	d := p.st.Draft(p.st.Index() + 1)
 	for _, s := range p.services {
@@ -43,7 +45,8 @@ func (p *pass) verdict() *api.PlanVerdict {
 		st, unplaced = p.place(p.placePinned(vacated, v.Pinned))
 	}
 	if v.Unplaced = slices.DeleteFunc(unplaced, p.unaffected); len(v.Unplaced) > 0 {
-		return v
+		first := v.Unplaced[0]
+		return v, scheduler.LackOf(st, first.App, st.LookupApp(first.App).Latest, first.Type)
 	}
 	v.Nodes = map[string]cluster.NodeID{}
 	for _, s := range p.services {
@@ -59,7 +62,7 @@ func (p *pass) verdict() *api.PlanVerdict {
 	} else {
 		v.Limit = why
 	}
-	return v
+	return v, scheduler.Lack{}
 }
 
 // placePinned returns st with the replicas of the services that have a volume. They keep their node during an apply, so
