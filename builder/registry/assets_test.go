@@ -12,6 +12,10 @@ import (
 
 // imageWith stores an image whose layers have the named entries. As in "ls -F", / marks a directory and @ a link.
 func (r *Registry) imageWith(t *testing.T, layers ...string) cluster.Image {
+	return r.imageIn(t, "apps/a", layers...)
+}
+
+func (r *Registry) imageIn(t *testing.T, repository string, layers ...string) cluster.Image {
 	var all []Layer
 	for _, names := range layers {
 		all = append(all, func(w io.Writer) error {
@@ -27,11 +31,11 @@ func (r *Registry) imageWith(t *testing.T, layers ...string) cluster.Image {
 			return out.Close()
 		})
 	}
-	digest, err := r.Add(t.Context(), "apps/a", []byte(`{"config":{"WorkingDir":"/w"},"rootfs":{"diff_ids":[]}}`), all)
+	digest, err := r.Add(t.Context(), repository, []byte(`{"config":{"WorkingDir":"/w"},"rootfs":{"diff_ids":[]}}`), all)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return cluster.Image{Repository: "apps/a", Digest: digest}
+	return cluster.Image{Repository: repository, Digest: digest}
 }
 
 func TestOnlyMissingAssetsAreKeptAndOnlyForAWhile(t *testing.T) {
@@ -66,6 +70,7 @@ func TestOnlyMissingAssetsAreKeptAndOnlyForAWhile(t *testing.T) {
 		t.Error("the same build gave another image")
 	}
 	keep(third, v2, "w w/a w/a/2 w/a/1")
+	keep(third, r.imageIn(t, "apps/staging", "w/ w/a/ w/a/promoted"), "w w/a w/a/promoted")
 	assets.MaxBytes = 1
 	keep(third, v2, "w w/a w/a/2")
 	assets.Now = assets.Now.Add(time.Hour)

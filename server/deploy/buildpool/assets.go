@@ -21,8 +21,8 @@ func (p *Pool) keepAssets(ctx context.Context, job Job, result *builder.Result) 
 		return
 	}
 	keep := func(image *cluster.Image) {
-		previous, _ := current.ImageFor(image.Arch)
-		if previous.Repository != image.Repository || previous.Digest == image.Digest {
+		previous, _ := current.ImageFor(image.Arch) // after a promotion, it is in the repository of another app
+		if previous.Repository == "" || previous.Digest == image.Digest {
 			return
 		}
 		kept, err := p.config.Images.KeepAssets(ctx, *image, previous, dir)
