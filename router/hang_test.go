@@ -72,6 +72,21 @@ func TestOnlyAReplicaWithoutSignsOfLifeIsHung(t *testing.T) {
 		}
 		taking(150*time.Second, "*")(c, r, sleep)
 	}
+	// The only worker behind such a server takes 25 s for each request, and its queue grows.
+	var mu sync.Mutex
+	var freeAt time.Time
+	queued := func(c net.Conn, r *http.Request, sleep func(time.Duration)) {
+		mu.Lock()
+		if r.RequestURI != "*" {
+			freeAt = cluster.Later(freeAt, time.Now()).Add(25 * time.Second)
+		}
+		took := time.Until(freeAt)
+		mu.Unlock()
+		if r.RequestURI == "/page" && took > cluster.DefaultTimeout {
+			took = time.Hour
+		}
+		taking(took, "*")(c, r, sleep)
+	}
 	for name, tt := range map[string]struct {
 		workers int
 		app     rawApp
@@ -82,6 +97,7 @@ func TestOnlyAReplicaWithoutSignsOfLifeIsHung(t *testing.T) {
 		"slow":                        {100, taking(25 * time.Second), 0},
 		"slow behind a fast server":   {100, taking(25*time.Second, "*"), 0},
 		"overloaded behind a server":  {100, overloaded, 0},
+		"slow queue behind a server":  {100, queued, 0},
 		"slow with a growing queue":   {1, taking(25 * time.Second), 0},
 		"long polling":                {100, taking(time.Hour, "*", "/"), 0},
 		"ignores unknown paths":       {100, taking(time.Hour, "/"), 0},

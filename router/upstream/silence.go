@@ -106,9 +106,9 @@ func (s *Set) suspects(now time.Time) (out []*Replica) {
 	return out
 }
 
-// ping asks u for nothing: "OPTIONS *" is what RFC 9110, 9.3.7, has for that, and
-// servers answer it, well or badly, without the app's doing. Any response ends the
-// silence, but does not show that the app works; see hang.owedSince.
+// ping sends "OPTIONS *" to u, which RFC 9110, 9.3.7, defines as a request that does nothing. Many HTTP servers respond to
+// it themselves, and do not call the app. So any response ends the silence, even an error, but does not show that the app
+// works; see hang.owedSince.
 //
 // An unanswered ping stays open, and the next one is sent only after pingInterval. More would lengthen the queue of a busy
 // worker.
