@@ -44,6 +44,9 @@ const (
 	// ApplySettings gives a running server the settings of Recipe.SettingsInput, and saves them for its next start. It
 	// skips those that it has applied before, unless they are among its arguments.
 	ApplySettings Script = "apply_settings"
+	// LockSettings makes a server refuse the changes of its configuration by clients, also after a restart. Only leaders
+	// from cluster.LevelDatabaseSettings on can fail over such a server.
+	LockSettings Script = "lock_settings"
 	// ShowSettings prints lines "NAME ORIGIN VALUE". ORIGIN is local or ignored after a client's change, and else normal.
 	ShowSettings Script = "show_settings"
 

@@ -32,10 +32,7 @@ func TestFaultDatabaseSettings(t *testing.T) {
 			t.Errorf("paas takes its own changes for those of a client: %s", said)
 		}
 	}
-	contains(t, "the console", h.told("databases", "console", "postgres", "--", "-U", "postgres", "-c", "alter system set work_mem = '32MB'",
-		"-c", "alter system set wal_level = minimal"), "wal_level inside the database has no effect")
 	h.must(h.home, "databases", "config", "postgres", "shared_buffers=40MB")
-	h.equal("ALTER SYSTEM", h.sql("postgres", "show work_mem"), "32MB")
 	h.must(h.home, "databases", "config", "postgres", "work_mem=9MB")
 	h.must(h.home, "databases", "clone", "postgres", "copy")
 	h.equal("a clone", h.sql("copy", "select current_setting('work_mem') || current_setting('shared_buffers')"), "9MB40MB")
@@ -43,6 +40,34 @@ func TestFaultDatabaseSettings(t *testing.T) {
 	contains(t, "the console", h.told("databases", "console", "valkey", "--", "config", "set", "hz", "20"), "until the next restart")
 	h.must(h.home, "databases", "config", "valkey", "maxmemory-policy=allkeys-lfu", "maxclients=500")
 	h.prints("allkeys-lfu", "databases", "console", "valkey", "--", "config", "get", "maxmemory-policy")
+}
+
+// refusesAlterSystem requires that not even the superuser of a database can run ALTER SYSTEM.
+func (h *host) refusesAlterSystem(db string) {
+	h.t.Helper()
+	h.fails("ALTER SYSTEM is not allowed", "databases", "console", db, "--", "-U", "postgres", "-c", "alter system set wal_level = minimal")
+}
+
+func TestFaultAlterSystemIsRefused(t *testing.T) {
+	h := newServiceHost(t)
+	h.must(h.home, "databases", "create", "postgres", "db", "--plan", "tiny")
+	h.refusesAlterSystem("db")
+
+	// These lines stand for statements from before the refusal.
+	const file = "/var/lib/postgresql/17/docker/postgresql.auto.conf"
+	h.must(h.home, "exec", "-a", "db", "--", "sh", "-c", `printf "work_mem = '32MB'\nwal_level = 'minimal'\n" >>`+file)
+	h.must(h.home, "databases", "config", "db", "shared_buffers=40MB")
+	h.refusesAlterSystem("db")
+	h.equal("earlier statements", h.sql("db", "select current_setting('work_mem') || current_setting('wal_level')"), "32MBlogical")
+	contains(t, "the settings", h.told("databases", "config", "db"), "wal_level inside the database has no effect")
+	h.must(h.home, "databases", "config", "db", "work_mem=9MB")
+	h.equal("a replaced statement", h.sql("db", "show work_mem"), "9MB")
+	h.must(h.home, "exec", "-a", "db", "--", "sed", "-i", "/^wal_level /d", file)
+	if said := h.told("databases", "config", "db"); strings.Contains(said, "ALTER SYSTEM") || strings.Contains(said, "no effect") {
+		t.Errorf("a warning is left: %s", said)
+	}
+	h.must(h.home, "databases", "clone", "db", "copy")
+	h.refusesAlterSystem("copy")
 }
 
 func TestFaultSettingsReachAStandby(t *testing.T) {
@@ -56,6 +81,8 @@ func TestFaultSettingsReachAStandby(t *testing.T) {
 		f.must(f.home, command...)
 		f.awaitInSync("db")
 		f.equal(command[1], f.sql("db", "select current_setting('work_mem') || current_setting('max_locks_per_transaction')"), "9MB100")
+		f.equal("synchronous commits", f.sql("db", "show synchronous_standby_names"), "standby")
+		f.refusesAlterSystem("db")
 	}
 	if said := f.told("databases", "config", "db"); strings.Contains(said, "ALTER SYSTEM") {
 		t.Errorf("the settings of a failover are reported: %s", said)

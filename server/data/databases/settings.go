@@ -53,10 +53,22 @@ func (a *appliedSettings) takeChanged() (names []string) {
 type memberSettings struct {
 	container string
 	restarts  int
+	locked    bool
 	values    map[string]string
 }
 
-// applySettings gives the members of a service the stored settings that need no restart.
+func (m memberSettings) equal(o memberSettings) bool {
+	return m.container == o.container && m.restarts == o.restarts && m.locked == o.locked && maps.Equal(m.values, o.values)
+}
+
+// locksSettings reports whether the databases of a recipe refuse the changes of clients. That waits until no server is left
+// whose failovers make such changes.
+func locksSettings(st *cluster.State, recipe *services.Recipe) bool {
+	return recipe.Has(services.LockSettings) && st.Settings().FeatureLevel >= cluster.LevelDatabaseSettings
+}
+
+// applySettings gives the members of a service the stored settings that need no restart, and makes them refuse the changes
+// of clients if the recipe can.
 func (s *Manager) applySettings(ctx context.Context, name cluster.AppName) error {
 	applied := &s.stateOf(name).settings
 	applied.mu.Lock()
@@ -67,14 +79,15 @@ func (s *Manager) applySettings(ctx context.Context, name cluster.AppName) error
 	if err != nil {
 		return err
 	}
+	lock := locksSettings(st, recipe)
 	give := func(t cluster.ProcessType) error {
 		member := st.Member(name, t)
 		if member == nil || member.Observed.State != cluster.AllocationHealthy {
 			return nodeio.ErrServiceDown
 		}
 		has, known := applied.members[t]
-		want := memberSettings{member.Observed.ContainerID, member.Observed.Restarts, app.Service.Settings}
-		if known && len(forced) == 0 && has.container == want.container && has.restarts == want.restarts && maps.Equal(has.values, want.values) {
+		want := memberSettings{member.Observed.ContainerID, member.Observed.Restarts, lock, app.Service.Settings}
+		if known && len(forced) == 0 && has.equal(want) {
 			return nil
 		}
 		delete(applied.members, t) // a script that fails may have applied a part
@@ -82,6 +95,9 @@ func (s *Manager) applySettings(ctx context.Context, name cluster.AppName) error
 		defer cancel()
 		_, err := s.nodes.InMember(limited, member, nodeio.Script{Name: services.ApplySettings, Args: forced,
 			In: strings.NewReader(recipe.SettingsInput(*app.Service))})
+		if err == nil && lock {
+			_, err = s.nodes.InMember(limited, member, nodeio.Script{Name: services.LockSettings})
+		}
 		if err == nil {
 			applied.members[t] = want
 		}
