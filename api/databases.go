@@ -35,6 +35,7 @@ type CreateService struct {
 	Plan    string          `json:"plan,omitempty"`
 	Reuse   bool            `json:"reuse,omitempty"`
 	Node    string          `json:"node,omitempty" doc:"Name or ID of the node that stores the data"`
+	Disk    string          `json:"disk,omitempty" doc:"An offered directory, in which paas creates the volume"`
 	Cache   bool            `json:"cache,omitempty" doc:"Evict old data when full, and disable backups"`
 	Standby bool            `json:"standby,omitempty"`
 	Sync    bool            `json:"sync,omitempty" doc:"Add a synchronous standby"`

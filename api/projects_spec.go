@@ -130,6 +130,8 @@ type ServiceDatabase struct {
 	Settings map[string]string `json:"settings,omitempty"`
 	// Reuse starts a new database on the data that an earlier one of its name has left.
 	Reuse bool `json:"reuse,omitempty"`
+	// Disk is the offered directory for the data. It applies when the database is created.
+	Disk string `json:"disk,omitempty"`
 }
 
 // ServiceFile is a cluster.ReleaseFile in plain text.

@@ -40,10 +40,12 @@ func ServicesVerb() *command.Verb {
 					&cli.StringFlag{Name: "version", Usage: "`VERSION`: major version of the database"},
 					&cli.BoolFlag{Name: "standby",
 						Usage: "add a standby in another zone for automatic failover"}, syncFlag(), dataNodeFlag(),
+					&cli.StringFlag{Name: "disk", Usage: "`DIR`: store the data in this directory, which a node offers"},
 					&cli.BoolFlag{Name: "cache", Usage: "run Valkey as a cache: evict old keys when full, and skip backups"},
 					&cli.BoolFlag{Name: "reuse", Usage: "reuse the data of a destroyed database with this name"}),
 				Examples: []string{"paas databases create postgres db --version 17 --plan small",
-					"paas databases create postgres db --extensions pgvector,postgis", "paas databases create valkey cache"}},
+					"paas databases create postgres db --extensions pgvector,postgis", "paas databases create valkey cache",
+					"paas databases create postgres db --disk /mnt/big"}},
 			{Name: "info", Aliases: []string{"show"}, Summary: "show details of a database", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsServer, Run: onService(showService),
 				Flags:    []cli.Flag{&cli.BoolFlag{Name: "url", Usage: "print only the connection URL, including the password"}},
@@ -102,7 +104,7 @@ func onService(run func(context.Context, *command.Invocation, service) error) fu
 func createService(ctx context.Context, in *command.Invocation) error {
 	wish := api.CreateService{Kind: in.Arg(0), Version: in.String("version"), Reuse: in.Bool("reuse"),
 		Cache: in.Bool("cache"), Standby: in.Bool("standby"), Sync: in.Bool("sync"),
-		Extensions: in.StringSlice("extensions"), Connections: in.Int("connections")}
+		Extensions: in.StringSlice("extensions"), Connections: in.Int("connections"), Disk: hostPath(in, "disk")}
 	if in.Bool("detach") && (wish.Standby || wish.Sync) {
 		return cluster.Invalid("standby", "cannot create the database").
 			Because("a standby can be added only after the database has started").WithHint("omit --detach")

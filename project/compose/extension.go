@@ -88,6 +88,7 @@ type managed struct {
 	Cache      bool                       `json:"cache"`
 	Extensions []string                   `json:"extensions"`
 	Reuse      bool                       `json:"reuse"`
+	Disk       string                     `json:"disk"`
 	Settings   map[string]json.RawMessage `json:"settings"`
 	off        bool
 }
@@ -210,7 +211,8 @@ func (s *service) readManaged() {
 		s.note("image", "", "the managed database is %s, which is compatible", db.Kind)
 	}
 	db.Kind, db.Version, db.Plan, db.Cache = cmp.Or(m.Kind, db.Kind), cmp.Or(scalar(m.Version), db.Version), m.Plan, m.Cache
-	db.Extensions, db.Reuse = append(db.Extensions, m.Extensions...), m.Reuse
+	db.Extensions, db.Reuse, db.Disk = append(db.Extensions, m.Extensions...), m.Reuse, m.Disk
+	s.accept("x-paas.managed.disk", cluster.VolumeLocation{Disk: m.Disk}.Validate())
 	for name, value := range m.Settings {
 		if db.Settings == nil {
 			db.Settings = map[string]string{}

@@ -121,7 +121,8 @@ func (x *writer) service(s api.ProjectService) *mapping {
 		}
 		m.put("image", cmp.Or(map[string]string{"valkey": "valkey/valkey", "mongodb": "mongo"}[db.Kind], db.Kind)+":"+db.Version)
 		ext.put("managed", newMapping().put("kind", db.Kind).put("version", db.Version).set("plan", db.Plan).
-			set("standby", db.Standby).set("cache", db.Cache).set("extensions", db.Extensions).set("settings", settings))
+			set("standby", db.Standby).set("cache", db.Cache).set("extensions", db.Extensions).set("settings", settings).
+			set("disk", db.Disk))
 	case s.Declaration == nil:
 		m.put("build", ".")
 		ext.put("code", pushedCode).set("processes", x.pushedProcesses(s))

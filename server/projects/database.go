@@ -32,7 +32,7 @@ func (p *pass) ensureDatabase(ctx context.Context, s *service) error {
 	if p.current(s) == nil {
 		return p.createDatabase(ctx, s)
 	}
-	if err := checkDatabase(p.app(s), s.Database); err != nil {
+	if err := cmp.Or(checkDatabase(p.app(s), s.Database), p.checkDatabaseDisk(s)); err != nil {
 		return err
 	}
 	if err := p.scaleDatabase(ctx, s); err != nil {
@@ -92,6 +92,9 @@ func (p *pass) createDatabase(ctx context.Context, s *service) error {
 			}
 		}
 	}
+	if !in.Reuse { // reused data stays on its disk
+		in.Disk = db.Disk
+	}
 	if p.report != nil {
 		p.report.Step("Creating database %s", in.Name)
 		_, err := p.config.Databases.CreateService(p.withStandbyConsent(ctx, in.Name), in, p.forward)
@@ -111,6 +114,9 @@ func (p *pass) createDatabase(ctx context.Context, s *service) error {
 	text := fmt.Sprintf("%s, plan %s", create.Service, cmp.Or(db.Plan, services.DefaultPlan))
 	if in.Standby || in.Sync {
 		text += ", " + db.Standby + " standby"
+	}
+	if in.Disk != "" {
+		text += ", on disk " + in.Disk
 	}
 	if s.record(add, "database", "%s", text); p.app(s) == nil {
 		if err := p.do(create); err != nil {

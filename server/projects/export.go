@@ -115,6 +115,9 @@ func exportApp(st *cluster.State, app *cluster.App, serviceOf map[cluster.AppNam
 		if settings := db.AllSettings(); len(settings) > 0 {
 			s.Database.Settings = settings
 		}
+		if v, err := st.Volume(app.Name, db.Volume()); err == nil {
+			s.Database.Disk = v.Location.Disk
+		}
 		if current != nil {
 			s.Database.Plan = services.PlanOf(*db, current).Name
 		}

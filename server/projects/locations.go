@@ -60,3 +60,13 @@ func (p *pass) checkLocation(s *service, v *cluster.Volume, at cluster.VolumeLoc
 	}
 	return nil
 }
+
+// checkDatabaseDisk is checkLocation for the volume of a managed database that exists.
+func (p *pass) checkDatabaseDisk(s *service) error {
+	app := p.app(s)
+	v, err := p.st.Volume(app.Name, app.Service.Volume())
+	if err != nil || app.Pair != nil { // the members of a pair swap their volumes, and cannot be moved
+		return nil
+	}
+	return p.checkLocation(s, v, cluster.VolumeLocation{Disk: s.Database.Disk})
+}

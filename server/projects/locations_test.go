@@ -43,3 +43,24 @@ func TestOnlyTheOriginalProjectMountsItsDirectories(t *testing.T) {
 		}
 	})
 }
+
+func TestAFileCreatesADatabaseOnAnOfferedDisk(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		const file = "\nservices:\n  db: {x-paas: {managed: {kind: postgres, plan: tiny, disk: /mnt/big}}}"
+		h := servertest.NewHostWithDatabases(t)
+		h.WantPlan(file, "no node offers /mnt/big")
+		h.Agent.Disk.Offer("/mnt/big")
+		servertest.PassTime(5 * time.Second)
+		h.WantPlan(file, "on disk /mnt/big")
+		h.Apply(file)
+		h.WantNoChanges(file)
+		servertest.WantText(t, h.WantExportMatches(), "disk: /mnt/big")
+		h.WantPlan(strings.Replace(file, "big", "other", 1), "stays on disk /mnt/big")
+		h.CloneProject(api.CloneProject{From: "shop", Environment: "staging"})
+		for app, want := range map[cluster.AppName]string{"shop-db": "/mnt/big", "shop-staging-db": ""} {
+			if v, err := h.Server.Store.State().Volume(app, "postgres-17"); err != nil || v.Location.Disk != want {
+				t.Errorf("%s has %+v, %v", app, v, err)
+			}
+		}
+	})
+}

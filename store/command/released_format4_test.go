@@ -29,6 +29,7 @@ var addedSinceFormat4 = map[string]string{
 	"cluster.Node.offers":            "its command needs level 6",
 	"cluster.Volume.location":        "its command needs level 6",
 	"cluster.HeldVolume.location":    "its command needs level 6",
+	"command.CreateService.Disk":     "its command needs level 6",
 	"command.CreateVolume.Location":  "its command needs level 6",
 	"command.BeginVolume.Location":   "its command needs level 6",
 	"command.BeginMove.Location":     "its command needs level 6",

@@ -85,6 +85,8 @@ type CreateService struct {
 	// Node gets the volume; "" leaves that to the scheduler. Restore marks the volume as incomplete until FinishVolume.
 	Node    cluster.NodeID
 	Restore bool
+	// Disk is the offered directory for the volume; "" is the default disk.
+	Disk string `cbor:",omitempty"`
 	// Archive receives its scheduled backups; "" schedules none.
 	Archive cluster.ArchiveID
 	// Parent is the review app or test app that the service belongs to, if any.
@@ -151,6 +153,9 @@ func (c CreateService) ensureVolume(d *cluster.Draft) error {
 	case c.Reuse && (c.Restore || c.Node != ""):
 		return cluster.Invalid("service", "database %s was not created", c.Name).
 			Because("reused data cannot be changed or moved").WithHint("omit --reuse or --node")
+	case c.Reuse && c.Disk != "":
+		return cluster.Invalid("service", "database %s was not created", c.Name).
+			Because("reused data stays on its disk").WithoutFlag("disk")
 	case c.Reuse:
 		return missing
 	case missing == nil && c.Restore:
@@ -163,7 +168,7 @@ func (c CreateService) ensureVolume(d *cluster.Draft) error {
 			WithFixes(cluster.FlagFix("to keep that data, reuse it", "reuse"),
 				cluster.NewFix("or destroy it", "paas volumes destroy %s -a %s", name, c.Name))
 	}
-	_, err := CreateVolume{By: c.By, App: c.Name, Name: name, Node: c.Node}.apply(d)
+	_, err := CreateVolume{By: c.By, App: c.Name, Name: name, Node: c.Node, Location: cluster.VolumeLocation{Disk: c.Disk}}.apply(d)
 	return err
 }
 

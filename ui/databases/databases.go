@@ -92,6 +92,7 @@ type newPage struct {
 	Extensions []string
 	Plans      []services.Plan
 	Apps       []cluster.AppName
+	Disks      []web.Disk
 	// App is the app to link at first.
 	App  cluster.AppName
 	Name string
@@ -102,7 +103,8 @@ func showNew(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &newPage{Plans: services.AllPlans(), Apps: linkable(v, all), App: cluster.AppName(v.Request.URL.Query().Get("app"))}
+	p := &newPage{Plans: services.AllPlans(), Apps: linkable(v, all), App: cluster.AppName(v.Request.URL.Query().Get("app")),
+		Disks: v.OfferedDisks(ctx)}
 	if p.App != "" {
 		p.Name = string(p.App) + "-db"
 	}
@@ -139,6 +141,7 @@ func create(ctx context.Context, v *web.Visit) (string, error) {
 		Sync: f.Text("standby") == api.StandbySync, Cache: f.Checked("cache"), Reuse: f.Checked("reuse"),
 		Extensions: v.Request.PostForm["extension"]}
 	in.Kind, in.Version, _ = strings.Cut(f.Text("engine"), " ")
+	in.Node, in.Disk = v.ChosenDisk()
 	steps := []api.TaskStep{{Database: &in}}
 	if app := cluster.AppName(f.Text("app")); app != "" {
 		steps = append(steps, api.TaskStep{App: app, Link: &api.CreateLink{To: in.Name}})

@@ -10,26 +10,9 @@ import (
 	"paas/ui/web"
 )
 
-// disk is an offer as a choice in a form.
-type disk struct {
-	// Value is "NODE:PATH".
-	Value, Label string
-}
-
-// offeredDisks returns nothing to a user who may not list nodes.
-func offeredDisks(ctx context.Context, v *web.Visit) (all []disk) {
-	nodes, _ := v.API.Nodes(ctx)
-	for _, n := range nodes {
-		for _, path := range n.Offers {
-			all = append(all, disk{string(n.ID) + ":" + path, path + " on " + n.Name})
-		}
-	}
-	return all
-}
-
 // readLocation reads the fields disk and directory. With a directory, the disk only selects the node.
 func readLocation(v *web.Visit) (node string, at cluster.VolumeLocation) {
-	node, at.Disk, _ = strings.Cut(v.Form().Text("disk"), ":")
+	node, at.Disk = v.ChosenDisk()
 	if dir := v.Form().Text("directory"); dir != "" {
 		at = cluster.VolumeLocation{Directory: strings.TrimSuffix(dir, "/")}
 	}

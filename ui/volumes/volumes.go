@@ -15,7 +15,7 @@ type volumesPage struct {
 	Volumes []api.VolumeInfo
 	// Attachable are the volumes that are detached, or can be shared with another process type.
 	Attachable []cluster.VolumeName
-	Disks      []disk
+	Disks      []web.Disk
 }
 
 func showVolumes(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -27,7 +27,7 @@ func showVolumes(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &volumesPage{App: a, Volumes: all, Disks: offeredDisks(ctx, v)}
+	p := &volumesPage{App: a, Volumes: all, Disks: v.OfferedDisks(ctx)}
 	var attached []cluster.VolumeName
 	for _, volume := range all {
 		shareable := a.Release != nil && len(a.Release.Processes) > len(volume.Attachments())

@@ -15,12 +15,17 @@ import (
 	"paas/server/control"
 	"paas/server/data/backups"
 	"paas/server/data/nodeio"
+	"paas/server/data/volumes"
 	"paas/services"
 	"paas/store/command"
 )
 
 func (s *Manager) CreateService(ctx context.Context, in api.CreateService, send func(api.Progress)) (*api.DeployResult, error) {
 	r := control.NewReport(send)
+	if in.Disk == cluster.DefaultDisk {
+		in.Disk = ""
+	}
+	volumes.AwaitOffer(ctx, s.Plane, cluster.VolumeLocation{Disk: in.Disk})
 	if in.From != "" {
 		return s.restore(ctx, r, in)
 	}
@@ -107,6 +112,11 @@ func (s *Manager) describeService(
 	if create, err = createCommand(s.Store.State(), in, recipe, plan); err != nil {
 		return create, l, control.WithRoomFixes(ctx, s.Store.State(), err)
 	}
+	if in.Disk != "" && !in.Reuse {
+		if err := s.volumes.CheckDisk(create.Node, in.Disk, 0, "database "+string(in.Name)+" was not created"); err != nil {
+			return create, l, err
+		}
+	}
 	l = launch{recipe: recipe, service: create.Service, plan: plan}
 	l.Description = fmt.Sprintf("Create %s, plan %s", create.Service, plan.Name)
 	if create.By = s.By(ctx); twin == nil {
@@ -147,7 +157,7 @@ func createCommand(
 	st *cluster.State, in api.CreateService, recipe *services.Recipe, plan services.Plan,
 ) (c command.CreateService, err error) {
 	c = command.CreateService{Name: in.Name, Path: recipe.Path, Reuse: in.Reuse, Restore: in.From != "", Parent: in.Parent,
-		Project: in.Project}
+		Project: in.Project, Disk: in.Disk}
 	if c.Service, err = recipe.Service(in.Version); err != nil {
 		return c, err
 	}
@@ -168,10 +178,8 @@ func createCommand(
 	if !in.Cache && in.Parent == "" {
 		c.Archive = cluster.ArchiveID(identity.NewID())
 	}
-	if in.Node != "" {
-		if c.Node, err = control.NodeNamed(st, in.Node); err != nil {
-			return c, err
-		}
+	if c.Node, err = requestedNode(st, in); err != nil {
+		return c, err
 	}
 	if err := RoomFor(st, in.Name, c.Service, plan); err != nil {
 		return c, err
@@ -187,6 +195,17 @@ func createCommand(
 		}
 	}
 	return c, cmp.Or(err, roomOn(st, in.Name, plan, c.Node))
+}
+
+// requestedNode returns the node that a new service names or whose disk it asks for; "" if it leaves that open.
+func requestedNode(st *cluster.State, in api.CreateService) (node cluster.NodeID, err error) {
+	if in.Node != "" {
+		node, err = control.NodeNamed(st, in.Node)
+	}
+	if err != nil || in.Reuse { // the command refuses to move reused data
+		return node, err
+	}
+	return st.NodeOffering(cluster.VolumeLocation{Disk: in.Disk}, node)
 }
 
 // formerService returns the last service that used the volume of s, as far as its archive is kept.

@@ -8,7 +8,6 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scheduler"
-	"paas/server/control"
 	"paas/server/data/backups"
 	"paas/services"
 	"paas/store/command"
@@ -55,10 +54,11 @@ func (s *Manager) nodeForRestore(ctx context.Context, in api.CreateService, back
 	}
 	need := scheduler.Need{Process: plan.Size(), DiskBytes: s.volumes.RestoredBytes(ctx, backup.ArchiveID(), backup.Moment())}
 	st := s.Store.State()
-	if in.Node != "" {
-		if need.On, err = control.NodeNamed(st, in.Node); err != nil {
-			return "", err
-		}
+	if need.On, err = requestedNode(st, in); err != nil {
+		return "", err
+	}
+	if in.Disk != "" {
+		return in.Node, s.volumes.CheckDisk(need.On, in.Disk, need.DiskBytes, backups.NotRestored)
 	}
 	switch nodes, short := scheduler.Admit(st, s.spaces, need); {
 	case short != nil && short.Disk:

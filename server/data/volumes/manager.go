@@ -78,7 +78,7 @@ type backupService struct {
 func (s backupService) CopyVolume(
 	ctx context.Context, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume, send func(api.Progress),
 ) (*api.DeployResult, error) {
-	awaitOffer(ctx, s.volumes.Plane, cluster.VolumeLocation{Disk: in.Disk})
+	AwaitOffer(ctx, s.volumes.Plane, cluster.VolumeLocation{Disk: in.Disk})
 	if !in.InPlace && in.From == "" && !in.Empty {
 		return s.volumes.copyVolume(ctx, app, name, in, send)
 	}

@@ -38,8 +38,8 @@ func (m *Manager) recordOffers(ctx context.Context, st *cluster.State) (failed e
 // offerDelay is the time that a new offer may take to reach the state.
 const offerDelay = 4 * time.Second
 
-// awaitOffer waits briefly until a node offers l, so that a script can use an offer that it has just made.
-func awaitOffer(ctx context.Context, p *control.Plane, l cluster.VolumeLocation) {
+// AwaitOffer waits briefly until a node offers l, so that a script can use an offer that it has just made.
+func AwaitOffer(ctx context.Context, p *control.Plane, l cluster.VolumeLocation) {
 	if l.Path() == "" || l.Validate() != nil {
 		return
 	}
@@ -77,6 +77,11 @@ func notMountedYet(v *cluster.Volume, refusal string) error {
 	}
 	return cluster.Conflict("volume_location", "%s", refusal).Because("no replica has mounted %s yet", v.Location.Describe()).
 		WithFix("attach it first", "paas volumes attach %s /PATH -a %s", v.Name, v.App)
+}
+
+// CheckDisk returns an error with the message refusal unless a node's disk is offered, mounted, and has room for the bytes.
+func (m *Manager) CheckDisk(node cluster.NodeID, disk string, bytes int64, refusal string) error {
+	return m.checkOffers(m.Store.State(), node, map[string]int64{disk: bytes}, refusal)
 }
 
 // checkOffers refuses a copy unless a node's disks are offered, mounted, and have room for the given bytes.

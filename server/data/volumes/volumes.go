@@ -114,7 +114,7 @@ func (s *volumeService) CreateVolume(ctx context.Context, app cluster.AppName, i
 			return nil, err
 		}
 	}
-	awaitOffer(ctx, s.Plane, in.Location)
+	AwaitOffer(ctx, s.Plane, in.Location)
 	create := command.CreateVolume{By: s.By(ctx), App: app, Name: in.Name, Node: node, Location: in.Location}
 	if err := s.checkDirectory(ctx, create); err != nil {
 		return nil, err

@@ -46,7 +46,7 @@ func isolate(p *api.Project, name cluster.ProjectName) (notes []api.PlanNote) {
 		}
 		if s.Database != nil {
 			s.Database = new(*s.Database)
-			s.Database.Standby, s.Database.Reuse = "", false
+			s.Database.Standby, s.Database.Reuse, s.Database.Disk = "", false, ""
 		}
 		useDefaultDomains(s, owners, note)
 	}
