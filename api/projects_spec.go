@@ -132,6 +132,8 @@ type ServiceDatabase struct {
 	Reuse bool `json:"reuse,omitempty"`
 	// Disk is the offered directory for the data. It applies when the database is created.
 	Disk string `json:"disk,omitempty"`
+	// CPUMilli is the CPU reservation; cluster.Off removes it.
+	CPUMilli int64 `json:"cpu_milli,omitempty" minimum:"-1"`
 }
 
 // ServiceFile is a cluster.ReleaseFile in plain text.

@@ -221,14 +221,15 @@ func (s *service) readManaged() {
 	}
 	mode, known := map[string]string{"": "", "true": api.StandbyAsync, "async": api.StandbyAsync, "sync": api.StandbySync,
 		"false": api.StandbyOff, "off": api.StandbyOff}[scalar(m.Standby)]
-	db.Standby, s.out.Database = mode, &db
+	db.Standby, db.CPUMilli, s.out.Database = mode, s.databaseCPU(), &db
+	delete(s.ext.settings, "cpu")
 	switch {
 	case db.Kind == "":
 		s.refuse("x-paas.managed", "set its kind to one of: "+strings.Join(services.Kinds(), ", "), "the image is not a known database")
 	case !known:
 		s.refuse("x-paas.managed.standby", "", "it must be true, false or sync")
 	case len(s.ext.settings)+len(s.ext.Domains)+len(s.ext.Links)+len(s.ext.Processes) > 0 || s.ext.Code+s.ext.Archive != "" || s.ext.Public != nil:
-		s.refuse("x-paas", "remove the others", "a managed database has only the keys app, managed and tcp")
+		s.refuse("x-paas", "remove the others", "a managed database has only the keys app, cpu, managed and tcp")
 	}
 }
 

@@ -66,6 +66,12 @@ var ignoredKeys = map[string]string{
 func (s *service) reviewKeys() {
 	var unused []string
 	for _, key := range slices.Sorted(maps.Keys(s.keys)) {
+		if found, only := s.reservesDatabaseCPU(); found && key == "deploy" && s.out.Database != nil {
+			if !only {
+				unused = append(unused, "deploy except for its CPU reservation")
+			}
+			continue
+		}
 		if !strings.HasPrefix(key, "x-") && (s.out.Database != nil && !among(databaseKeys, key) || s.ext.Code == pushedCode && !among(pushedKeys, key)) {
 			unused = append(unused, key)
 			continue

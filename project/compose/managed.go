@@ -265,7 +265,7 @@ func (r *replacement) apply() {
 	own := func(n api.PlanNote) bool { return n.Service == db.name }
 	db.Notes, db.Refusals = slices.DeleteFunc(db.Notes, own), slices.DeleteFunc(db.Refusals, own)
 	db.out = api.ProjectService{Name: db.name, App: db.out.App, Networks: db.out.Networks, Aliases: db.out.Aliases,
-		Database: &api.ServiceDatabase{Kind: r.kind, Version: r.version}}
+		Database: &api.ServiceDatabase{Kind: r.kind, Version: r.version, CPUMilli: db.databaseCPU()}}
 	db.note("image", "", "a managed %s %s replaces %s; its user is not a superuser", services.Title(r.kind), r.version, db.Image)
 	for part := range loginKeys {
 		db.variables[r.variable(part)] = api.ServiceVariable{Kind: api.VariableDatabase, Service: db.name, Part: part}

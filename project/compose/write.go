@@ -123,6 +123,10 @@ func (x *writer) service(s api.ProjectService) *mapping {
 		ext.put("managed", newMapping().put("kind", db.Kind).put("version", db.Version).set("plan", db.Plan).
 			set("standby", db.Standby).set("cache", db.Cache).set("extensions", db.Extensions).set("settings", settings).
 			set("disk", db.Disk))
+		if db.CPUMilli > 0 {
+			reserved := newMapping().put("cpus", fmt.Sprint(float64(db.CPUMilli)/1000))
+			m.put("deploy", newMapping().put("resources", newMapping().put("reservations", reserved)))
+		}
 	case s.Declaration == nil:
 		m.put("build", ".")
 		ext.put("code", pushedCode).set("processes", x.pushedProcesses(s))

@@ -81,7 +81,8 @@ func standbyOf(app *cluster.App) string {
 func (p *pass) createDatabase(ctx context.Context, s *service) error {
 	db := s.Database
 	in := api.CreateService{Name: s.plan.App, Kind: db.Kind, Version: db.Version, Plan: db.Plan, Cache: db.Cache, Settings: db.Settings,
-		Extensions: db.Extensions, Standby: db.Standby == api.StandbyAsync, Sync: db.Standby == api.StandbySync, Project: new(p.member(s))}
+		Extensions: db.Extensions, Standby: db.Standby == api.StandbyAsync, Sync: db.Standby == api.StandbySync, Project: new(p.member(s)),
+		CPUMilli: max(0, db.CPUMilli)}
 	if recipe, err := services.Find(db.Kind); err == nil && p.app(s) == nil {
 		service, _ := recipe.Service(db.Version) // DraftService reports a wrong version
 		if left, err := p.st.Volume(in.Name, service.Volume()); err == nil {
@@ -112,6 +113,9 @@ func (p *pass) createDatabase(ctx context.Context, s *service) error {
 		}
 	}
 	text := fmt.Sprintf("%s, plan %s", create.Service, cmp.Or(db.Plan, services.DefaultPlan))
+	if in.CPUMilli != 0 {
+		text += ", cpu " + cpuText(in.CPUMilli)
+	}
 	if in.Standby || in.Sync {
 		text += ", " + db.Standby + " standby"
 	}

@@ -2,6 +2,7 @@ package projects
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -16,12 +17,12 @@ import (
 // scaleDatabase changes the plan and the settings together, because each may fit only the other's new value.
 func (p *pass) scaleDatabase(ctx context.Context, s *service) error {
 	app := p.app(s)
-	in := api.ScaleService{Plan: s.Database.Plan, Settings: map[string]string{}}
+	in := api.ScaleService{Plan: s.Database.Plan, CPUMilli: s.Database.CPUMilli, Settings: map[string]string{}}
 	for _, name := range p.member(s).Owned.Settings {
 		in.Settings[name] = ""
 	}
 	maps.Copy(in.Settings, s.Database.Settings)
-	if len(in.Settings) == 0 && (in.Plan == "" || in.Plan == services.PlanOf(*app.Service, p.current(s)).Name) {
+	if len(in.Settings) == 0 && in.CPUMilli == 0 && (in.Plan == "" || in.Plan == services.PlanOf(*app.Service, p.current(s)).Name) {
 		return nil
 	}
 	c, err := databases.PlanChange(p.st, app.Name, in)
@@ -33,8 +34,11 @@ func (p *pass) scaleDatabase(ctx context.Context, s *service) error {
 			return nil
 		}
 	}
-	if c.Plan != c.Was {
+	if c.Plan.Name != c.Was.Name {
 		s.record(change, "plan", "%s → %s", c.Was.Name, c.Plan.Name)
+	}
+	if c.Plan.CPUMilli != c.Was.CPUMilli {
+		s.record(change, "cpu", "%s → %s", cpuText(c.Was.CPUMilli), cpuText(c.Plan.CPUMilli))
 	}
 	if s.recordSettings(*app.Service, c.Service); p.report == nil {
 		return p.foreseeDatabase(s, c)
@@ -44,6 +48,14 @@ func (p *pass) scaleDatabase(ctx context.Context, s *service) error {
 		return err
 	}
 	return p.config.Deployer.Watch(ctx, p.report, app.Name, res.Deployment)
+}
+
+// cpuText describes the CPU reservation of a database.
+func cpuText(milli int64) string {
+	if milli == 0 {
+		return "none"
+	}
+	return fmt.Sprint(float64(milli) / 1000)
 }
 
 // foreseeDatabase makes a change in the state of a plan.

@@ -84,3 +84,27 @@ func TestALaterCacheModePointsToTheEvictionSetting(t *testing.T) {
 		h.WantPlan("services: {db: {x-paas: {managed: {kind: valkey, cache: true}}}}", "maxmemory-policy=allkeys-lru")
 	})
 }
+
+func TestAFileReservesCPUForADatabase(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHostWithDatabases(t)
+		file := func(cores string) string {
+			return "services:\n  db: {x-paas: {managed: {kind: postgres, plan: tiny}}, deploy: {resources: {reservations: {cpus: " + cores + "}}}}"
+		}
+		apply := func(file, plan string, want int64) {
+			t.Helper()
+			h.WantPlan(file, plan)
+			h.Apply(file)
+			h.WantNoChanges(file)
+			if p := h.CurrentRelease("shop-db").Processes["postgres"]; p.CPUReserved != (want > 0) || want > 0 && p.CPUMilli != want {
+				t.Errorf("after %q, it has %s", plan, p.Summary())
+			}
+		}
+		apply(file("0.5"), "cpu 0.5", 500)
+		servertest.WantText(t, h.WantExportMatches(), `cpus: "0.5"`)
+		apply(file("1"), "0.5 → 1", 1000)
+		apply("services:\n  db: {x-paas: {cpu: 2, managed: {kind: postgres, plan: tiny}}}", "1 → 2", 2000)
+		h.WantPlan(file("64"), "no node has room")
+		apply(file("0"), "2 → none", 0)
+	})
+}

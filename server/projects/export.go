@@ -119,7 +119,8 @@ func exportApp(st *cluster.State, app *cluster.App, serviceOf map[cluster.AppNam
 			s.Database.Disk = v.Location.Disk
 		}
 		if current != nil {
-			s.Database.Plan = services.PlanOf(*db, current).Name
+			plan := services.PlanOf(*db, current)
+			s.Database.Plan, s.Database.CPUMilli = plan.Name, plan.CPUMilli
 		}
 		return s
 	}

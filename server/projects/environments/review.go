@@ -151,6 +151,7 @@ func (m *Manager) FitReview(ctx context.Context, r *control.Report, p *api.Proje
 		s := &p.Services[i]
 		limitService(st, s, originals[s.Name])
 		if s.Database != nil {
+			s.Database.CPUMilli = 0
 			if s.Database.Plan = services.SmallestPlan(s.Database.Kind); copyData || st.LookupApp(s.App) != nil {
 				s.Database.Plan = "" // that of the backup, or the present one
 			}
