@@ -31,7 +31,6 @@ func withOffer(h *servertest.Host) *servertest.Host {
 func moveToDisk(h *servertest.Host, app cluster.AppName, name cluster.VolumeName, disk string) {
 	h.T.Helper()
 	h.Must(servertest.ErrorOf(h.Client.CopyVolume(h.T.Context(), app, name, api.CopyVolume{Action: api.CopyMove, Name: "old", Disk: disk}, nil)))
-	servertest.PassTime(5 * time.Second) // its replica starts again
 }
 
 func TestAcceptingALossDoesNotReplaceAnExistingDirectory(t *testing.T) {

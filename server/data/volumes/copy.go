@@ -24,7 +24,13 @@ func (m *Manager) copyVolume(
 	if err != nil {
 		return nil, control.Explain(err, "nothing was copied", app)
 	}
-	if st.Settings().FeatureLevel >= cluster.LevelRecovery || in.Action == api.CopyMove {
+	if in.Action == api.CopyMove {
+		return m.followCopyThen(ctx, r, begin, func() error {
+			m.awaitMoved(ctx, r, app, name)
+			return nil
+		})
+	}
+	if st.Settings().FeatureLevel >= cluster.LevelRecovery {
 		return m.FollowCopy(ctx, r, begin, func() {})
 	}
 	return m.RunReported(ctx, app, send, "nothing was copied", func(r *control.Report) (string, error) {

@@ -95,6 +95,28 @@ func (m *Manager) FollowCopy(ctx context.Context, r *control.Report, begin comma
 	return result.Result, result.Err
 }
 
+// followCopyThen is FollowCopy, but calls after when the copy is complete, and reports the end only if that succeeds.
+func (m *Manager) followCopyThen(ctx context.Context, r *control.Report, begin command.BeginCopy, after func() error) (*api.DeployResult, error) {
+	var text string
+	res, err := m.FollowCopy(ctx, control.NewReport(func(p api.Progress) {
+		if p.Kind != api.ProgressDone {
+			r.Send(p)
+			return
+		}
+		text = p.Text
+		for name, ms := range p.Phase {
+			r.Phase(name, time.Duration(ms)*time.Millisecond)
+		}
+	}), begin, func() {})
+	if err == nil {
+		err = after()
+	}
+	if err == nil {
+		r.Done(text, res)
+	}
+	return res, err
+}
+
 // interruptCopy rolls back the copy of a caller that no longer waits. A service that has its release starts anyway.
 func interruptCopy(ctx context.Context, c *control.Plane, id cluster.CopyID) error {
 	st := c.Store.State()

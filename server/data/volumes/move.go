@@ -146,6 +146,31 @@ func (m *Manager) stopForMove(ctx context.Context, r *control.Report, first *clu
 	return advance(cluster.CopyWriting)
 }
 
+// awaitMoved waits until the replicas that use a moved volume, or one that has moved with it, serve again. The move is
+// complete either way, so it only warns of those that do not.
+func (m *Manager) awaitMoved(ctx context.Context, r *control.Report, app cluster.AppName, name cluster.VolumeName) {
+	st := m.Store.State()
+	v, err := st.Volume(cmp.Or(st.CurrentName(app), app), name)
+	if err != nil || !v.Attached() {
+		return
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, restartWait, fmt.Errorf("it has not started within %s", restartWait))
+	defer cancel()
+	r.Step("Starting %s with the moved data", v.App)
+	var pending []cluster.AppName
+	for _, moved := range st.ColocatedWith(v) {
+		err := m.AwaitUsers(ctx, moved)
+		if err == nil {
+			err = m.reopen(ctx, moved.App)
+		}
+		if err != nil && !slices.Contains(pending, moved.App) {
+			pending = append(pending, moved.App)
+			r.Warn(fmt.Sprintf("the data is moved, but a replica with volume %s does not serve yet: %s; see: paas status -a %s",
+				moved.Name, control.FailureText(cmp.Or(context.Cause(ctx), err)), moved.App))
+		}
+	}
+}
+
 // movedText describes the result of a move. The records of the targets are from before its end.
 func movedText(st *cluster.State, targets ...*cluster.Volume) string {
 	c, node := targets[0].Copy, placeOf(st, targets[0])

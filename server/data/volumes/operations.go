@@ -60,6 +60,9 @@ func (m *Manager) copyInTask(ctx context.Context, a *control.Attempt) (*api.Depl
 	if err != nil {
 		return nil, err
 	}
+	if in.Action == api.CopyMove {
+		m.awaitMoved(ctx, a.Report, a.App, volume)
+	}
 	return reportCopy(a, *copied), nil
 }
 

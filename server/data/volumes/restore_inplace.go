@@ -15,7 +15,7 @@ import (
 	"paas/store/command"
 )
 
-// restartWait limits how long a request waits for the replicas that use the restored data.
+// restartWait limits how long a request waits for the replicas that use restored or moved data.
 const restartWait = 5 * time.Minute
 
 // restoreInPlace replaces the data of a volume or a database, keeps the old data, and waits for the replicas that use it.
@@ -31,22 +31,7 @@ func (m *Manager) restoreInPlace(
 	if err != nil {
 		return nil, control.Explain(err, backups.NotRestored, app)
 	}
-	var text string
-	res, err := m.FollowCopy(ctx, control.NewReport(func(p api.Progress) {
-		if p.Kind == api.ProgressDone {
-			text = p.Text
-		} else {
-			r.Send(p)
-		}
-	}), begin, func() {})
-	if err != nil {
-		return res, err
-	}
-	if err := m.awaitRestored(ctx, r, app, name, begin.Name); err != nil {
-		return res, err
-	}
-	r.Done(text, res)
-	return res, nil
+	return m.followCopyThen(ctx, r, begin, func() error { return m.awaitRestored(ctx, r, app, name, begin.Name) })
 }
 
 // awaitRestored is awaitRestart with an error that names the volume with the old data.
@@ -175,8 +160,12 @@ func (m *Manager) awaitRestart(ctx context.Context, r *control.Report, name clus
 	if err := m.Until(ctx, func(st *cluster.State) (bool, error) { return UsersAreHealthy(st, name, volume) }); err != nil {
 		return cmp.Or(context.Cause(ctx), err)
 	}
-	st := m.Store.State()
-	if app, err := st.App(name); err != nil || app.Service == nil || app.Stops(app.Service.Process()) {
+	return m.reopen(ctx, name)
+}
+
+// reopen returns when apps can log in to a database that should run. It does nothing for other apps.
+func (m *Manager) reopen(ctx context.Context, name cluster.AppName) error {
+	if app, err := m.Store.State().App(name); err != nil || app.Service == nil || app.Stops(app.Service.Process()) {
 		return err
 	}
 	return m.databases.Reopen(ctx, name)
