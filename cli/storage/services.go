@@ -286,13 +286,7 @@ func (s service) dataFields(o *display.Output, volumes []api.VolumeInfo, archive
 		fields = append(fields, [2]string{"Upgrade",
 			fmt.Sprintf("%s %s; %s is %s", active, o.Value(format.Reworded("is active", "serves")), other, u.Phase)})
 	}
-	for _, a := range archives {
-		if a.EndedAt.IsZero() {
-			a.Spans = a.Spans[max(0, len(a.Spans)-3):] // paas volumes backups lists all
-			return append(fields, archiveFields(o, a)...)
-		}
-	}
-	return append(fields, [2]string{"Backups", fmt.Sprintf("none; to have them: paas databases backup %s --schedule on", s.Name)})
+	return append(fields, s.backupFields(o, archives)...)
 }
 
 func serviceLogs(ctx context.Context, in *command.Invocation, _ service) error {

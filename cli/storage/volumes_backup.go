@@ -126,6 +126,14 @@ func listBackups(ctx context.Context, in *command.Invocation) error {
 // BackupTime formats the time of a backup so that --to with the result selects it.
 func BackupTime(at time.Time) string { return format.Zoned(api.BackupSecond(at).Local()) }
 
+func spanText(s api.BackupSpan) string {
+	first := s.First()
+	if s.To.After(first) {
+		return "any second from " + format.Zoned(first.Local()) + " to " + format.Zoned(s.To.Local())
+	}
+	return format.Zoned(first.Local())
+}
+
 // archiveFields describes the backups of one volume or service.
 func archiveFields(o *display.Output, a api.ArchiveInfo) [][2]string {
 	kept := "; kept until " + format.Zoned(a.EndedAt.Add(cluster.BackupsKept).Local())
@@ -153,12 +161,7 @@ func archiveFields(o *display.Output, a api.ArchiveInfo) [][2]string {
 		fields = append(fields, [2]string{"Restorable", "nothing: the first backup is not complete"})
 	}
 	for _, s := range a.Spans {
-		first := s.First()
-		text := format.Zoned(first.Local())
-		if s.To.After(first) {
-			text = "any second from " + text + " to " + format.Zoned(s.To.Local())
-		}
-		fields = append(fields, [2]string{"Restorable", text})
+		fields = append(fields, [2]string{"Restorable", spanText(s)})
 	}
 	for _, at := range a.Damaged {
 		fields = append(fields, [2]string{"Damaged", "the backup from " + BackupTime(at) + " needs a newer one with the same data"})
