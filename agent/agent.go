@@ -158,6 +158,7 @@ func (a *Agent) newCalls() *calls.Handler {
 		Cluster: a.config.Cluster, Life: a.life, Runtime: a.runtime, Registry: a.endpoint,
 		Assignment: a.reconciler.Assignment, Observed: a.board.Get, VolumesChanged: a.inventory.Refresh,
 		Pins: a.pins, Archive: a.archive, Logs: a.logs, Running: claimed, Host: a, Guard: a.guard,
+		EngineUsage: a.config.EngineUsage,
 	}
 	if a.router != nil {
 		c.Router = a.router

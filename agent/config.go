@@ -54,6 +54,8 @@ type Config struct {
 	Apps, Builds bool
 	// Worker runs builds on a node that is no server. It needs Listener, and may be nil.
 	Worker BuildWorker
+	// EngineUsage measures the Docker Engine of a node that is no server. It may be nil.
+	EngineUsage func(context.Context) (mesh.EngineUsage, error)
 	// Share is the part of the machine's resources that may be scheduled.
 	Share Share
 	// Servers are the addresses to dial first, host:port. The roster names more.

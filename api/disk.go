@@ -29,7 +29,7 @@ type freeDiskInput struct {
 type DiskUsage struct {
 	Node  string          `json:"node"`
 	Space []cluster.Space `json:"space,omitempty"`
-	// Uses lists the largest first. Only servers report them.
+	// Uses lists the largest first. An agent has only those of Docker and of offered directories.
 	Uses []DiskUse `json:"uses,omitempty"`
 	// Apps lists all apps with data on the node, and Replicas up to 10 replicas, the largest first.
 	Apps     []AppDiskUse     `json:"apps,omitempty"`

@@ -90,7 +90,7 @@ func (s *Server) assemble(c Config, began time.Time) error {
 		code.Part(pipeline.Config{Databases: s.databases, Apps: apps.Decider{Plane: p}, Checkout: checkout, Actor: auth.ActorOf}),
 		registries.New(p, registries.Config{Check: s.images.CheckLogin, Lookup: c.Overrides.Prober.Lookup}).Part(),
 		manager.Part(),
-		s.diskPart(func(full *cluster.Error) { deployer.StopBuilds(full); pool.FailLocal(full) }, manager.Trim),
+		s.diskPart(sessions, func(full *cluster.Error) { deployer.StopBuilds(full); pool.FailLocal(full) }, manager.Trim),
 		s.observer.Part(),
 		alerts.New(p, s.observer.Metrics(), s.peers).Part(),
 		autoscale.New(p, s.fleet.Loads(), s.observer.Metrics()).Part(),

@@ -30,6 +30,8 @@ type Config struct {
 	Guard          *pressure.Guard // may be nil
 	Host           mesh.HostChecker
 	Router         RouterCache // nil without a router
+	// EngineUsage is nil on a server, which measures its engine itself.
+	EngineUsage func(context.Context) (mesh.EngineUsage, error)
 }
 
 // RouterCache is the response cache of the node's router.

@@ -59,7 +59,7 @@ func NewDocker(id cluster.ClusterID) (*Docker, error) {
 // Runtime offers d by what it is asked for.
 func (d *Docker) Runtime() Runtime {
 	return Runtime{Images: d, Containers: d, Volumes: d, Engine: d, Terminals: d, Logs: d, Files: d, VolumeData: d, Custody: d,
-		CheckDirectory: d.checkDirectory}
+		CheckDirectory: d.checkDirectory, OfferedSizes: d.offeredSizes}
 }
 
 // Info describes the engine.

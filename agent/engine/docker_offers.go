@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	dockercontainer "github.com/docker/docker/api/types/container"
@@ -18,7 +19,9 @@ import (
 
 	"paas/agent/offers"
 	"paas/agent/volumemark"
+	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // A volume in an offer has an empty Docker volume as its record, with its labels and its mark. So it is listed, protected
@@ -90,6 +93,30 @@ func (d *Docker) checkDirectory(ctx context.Context, dir string) error {
 	data := offers.Volume{Name: "check", VolumeLocation: cluster.VolumeLocation{Directory: dir}}
 	_, err := offers.With(ctx, &d.offers, data, isEmpty)
 	return err
+}
+
+// offeredSizes measures all volumes at the same time, so that a share that hangs does not use up the time of the others.
+func (d *Docker) offeredSizes(ctx context.Context) (map[cluster.VolumeID]mesh.OfferedSize, error) {
+	ctx, cancel := context.WithTimeout(ctx, mesh.OfferedSizesTime)
+	defer cancel()
+	all, err := d.storedVolumes(ctx)
+	all = slices.DeleteFunc(all, func(v *storedVolume) bool { return v.cluster() != d.cluster || v.offered.Path() == "" })
+	sizes := make([]mesh.OfferedSize, len(all))
+	var walks sync.WaitGroup
+	for i, v := range all {
+		walks.Go(func() {
+			var err error
+			if sizes[i].Bytes, err = d.offers.Size(ctx, v.offered); err != nil {
+				sizes[i].Problem = format.Excerpt(err.Error(), 200)
+			}
+		})
+	}
+	walks.Wait()
+	byID := map[cluster.VolumeID]mesh.OfferedSize{}
+	for i, v := range all {
+		byID[heldVolume(v).ID] = sizes[i]
+	}
+	return byID, err
 }
 
 // unavailable returns an ErrNoVolume. An existing directory may be mistyped, and then fails every release until it is detached.

@@ -102,3 +102,21 @@ func TestAnUnusableDirectoryNamesTheDetachCommand(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheClustersOfferedVolumesAreMeasured(t *testing.T) {
+	responses := map[string]any{}
+	d := stubEngine(t, responses)
+	disk := offerWith(t, d, "paas-volumes/a")
+	if err := os.WriteFile(filepath.Join(disk, "paas-volumes/a/file"), []byte("12345"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	record := func(id, owner, disk, data string) *volume.Volume {
+		return &volume.Volume{Name: id, Labels: map[string]string{labelCluster: owner, labelVolume: id, labelDisk: disk, labelData: data}}
+	}
+	responses["/volumes"] = volume.ListResponse{Volumes: []*volume.Volume{record("vol-1", "c0ffee", disk, "a"),
+		record("vol-2", "c0ffee", disk, "missing"), record("vol-3", "other", disk, "a"), record("vol-4", "c0ffee", "", "")}}
+	sizes, err := d.Runtime().OfferedSizes(t.Context())
+	if err != nil || len(sizes) != 2 || sizes["vol-1"].Bytes != 5 || sizes["vol-1"].Problem != "" || sizes["vol-2"].Problem == "" {
+		t.Errorf("got %+v, %v", sizes, err)
+	}
+}

@@ -43,6 +43,8 @@ type Runtime struct {
 	Custody    Custody // may be nil
 	// CheckDirectory returns the reason why an existing directory cannot be mounted, or nil. It may be nil itself.
 	CheckDirectory func(ctx context.Context, dir string) error
+	// OfferedSizes is mesh.DiskCalls.OfferedSizes. It may be nil.
+	OfferedSizes func(ctx context.Context) (map[cluster.VolumeID]mesh.OfferedSize, error)
 }
 
 // Images makes images present, and takes those away that were.

@@ -39,6 +39,8 @@ type Standalone struct {
 	opened chan *builder.Builder // capacity 1; passes the builder to Run
 	filled chan struct{}         // capacity 1; the level of a disk has changed
 
+	measuring sync.Mutex // older engines refuse to measure twice at a time
+
 	mu      sync.Mutex
 	builder *builder.Builder              // guarded by mu
 	limits  builder.Limits                // of the last order; guarded by mu
@@ -69,6 +71,17 @@ func NewStandalone(c builder.Config) (*Standalone, error) {
 
 // ServeHTTP serves builds and their images. The caller must admit only servers.
 func (s *Standalone) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.mux.ServeHTTP(w, r) }
+
+// EngineUsage is builder.Builder.EngineUsage.
+func (s *Standalone) EngineUsage(ctx context.Context) (builder.EngineUsage, error) {
+	b, err := s.open()
+	if err != nil {
+		return builder.EngineUsage{}, err
+	}
+	s.measuring.Lock()
+	defer s.measuring.Unlock()
+	return b.EngineUsage(ctx)
+}
 
 func (s *Standalone) serveImage(w http.ResponseWriter, r *http.Request) {
 	b, err := s.open()

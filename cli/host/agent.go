@@ -18,6 +18,7 @@ import (
 	"paas/agent"
 	"paas/agent/upgrade"
 	"paas/api"
+	"paas/api/mesh"
 	"paas/builder"
 	"paas/builder/worker"
 	"paas/cli/command"
@@ -311,7 +312,7 @@ func (s agentSettings) newAgent(m *agent.Membership, version string, upgrader *u
 		Renew: m.Renew, Cluster: m.Cluster, Name: s.name, Zone: s.zone,
 		Version: version, Labels: s.labels, Address: address.String(), CallAddress: s.callAddress(), Listener: listener,
 		Apps: true, Servers: m.Servers, Router: s.router, Offer: s.offered, IPv6: containerIPv6(), Share: s.share,
-		Worker: builds, OnDiskUsage: builds.Measured, Upgrader: upgrader, Logger: logger})
+		Worker: builds, EngineUsage: engineUsageOf(builds), OnDiskUsage: builds.Measured, Upgrader: upgrader, Logger: logger})
 	if err != nil {
 		return nil, errors.Join(claimed(s.dir, err), listener.Close())
 	}
@@ -321,4 +322,11 @@ func (s agentSettings) newAgent(m *agent.Membership, version string, upgrader *u
 		r.HTTP, r.HTTPS = s.router.HTTP, s.router.HTTPS
 	}
 	return a, r.Write(s.dir)
+}
+
+func engineUsageOf(builds *worker.Standalone) func(context.Context) (mesh.EngineUsage, error) {
+	return func(ctx context.Context) (mesh.EngineUsage, error) {
+		usage, err := builds.EngineUsage(ctx)
+		return mesh.EngineUsage(usage), err
+	}
 }

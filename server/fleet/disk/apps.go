@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"paas/api"
@@ -78,10 +77,14 @@ func (s sizes) byApp(st *cluster.State, node cluster.NodeID) (all []api.AppDiskU
 			all = append(all, *use)
 		}
 	}
+	sortApps(all)
+	return all
+}
+
+func sortApps(all []api.AppDiskUse) {
 	slices.SortFunc(all, func(a, b api.AppDiskUse) int {
 		return cmp.Or(cmp.Compare(b.TotalBytes(), a.TotalBytes()), cmp.Compare(a.App, b.App))
 	})
-	return all
 }
 
 func (s sizes) largestReplicas(st *cluster.State, node cluster.NodeID) (all []api.ReplicaDiskUse) {
@@ -92,20 +95,4 @@ func (s sizes) largestReplicas(st *cluster.State, node cluster.NodeID) (all []ap
 	}
 	slices.SortStableFunc(all, func(a, b api.ReplicaDiskUse) int { return cmp.Compare(b.Bytes, a.Bytes) })
 	return all[:min(len(all), maxReplicas)]
-}
-
-// describeUnmeasured names the offered directories with volumes, or returns "". Docker does not know their sizes, and a
-// walk through a network share could hang.
-func describeUnmeasured(st *cluster.State, node cluster.NodeID) string {
-	var paths []string
-	for v := range st.Volumes() {
-		if v.Node == node && v.Location.Path() != "" {
-			paths = append(paths, v.Location.Path())
-		}
-	}
-	if paths == nil {
-		return ""
-	}
-	slices.Sort(paths)
-	return "the sizes omit the volumes in " + strings.Join(slices.Compact(paths), ", ")
 }

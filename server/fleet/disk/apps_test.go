@@ -29,14 +29,3 @@ func TestDataCountsForTheAppThatOwnsIt(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
-
-func TestVolumesInOfferedDirectoriesAreReportedAsOmitted(t *testing.T) {
-	d := new(cluster.State).Draft(1)
-	d.PutVolume(cluster.Volume{ID: "vol-1", App: "blog", Name: "a", Node: "n1", Location: cluster.VolumeLocation{Disk: "/mnt/big"}})
-	d.PutVolume(cluster.Volume{ID: "vol-2", App: "blog", Name: "b", Node: "n2"})
-	for node, want := range map[cluster.NodeID]string{"n1": "the sizes omit the volumes in /mnt/big", "n2": ""} {
-		if got := describeUnmeasured(d.State(), node); got != want {
-			t.Errorf("%s: got %q", node, got)
-		}
-	}
-}

@@ -30,6 +30,7 @@ type Config struct {
 	// Dir is the server's data directory.
 	Dir   string
 	Peers *control.Peering
+	Nodes Nodes
 	// Engine is nil if the server's images are not in Docker.
 	Engine Engine
 	// Spaces returns the file systems that a node has reported.
@@ -142,7 +143,7 @@ func (m *Manager) request(ctx context.Context, method, node string) (*api.DiskUs
 			Because("%s is an agent, which deletes its build cache and unused images automatically", n.Name).
 			WithHint("see what uses its disk by running this on the node: docker system df")
 	case !n.Server:
-		usage.Problem = "agents report only their file systems; for details, run this on the node: docker system df"
+		usage = m.measureAgent(ctx, n)
 	case n.FeatureLevel < cluster.LevelDiskRoutes:
 		return nil, cluster.Conflict("upgrade", "server %s runs version %s, which does not support this", n.Name, n.Version).
 			WithHint("upgrade " + n.Name + ", then try again")
@@ -156,6 +157,7 @@ func (m *Manager) request(ctx context.Context, method, node string) (*api.DiskUs
 		return nil, cluster.Conflict("disk", "the request failed on node %s", n.Name).Because("%s", control.FailureText(err)).
 			WithFix("check the node and its Docker Engine", "paas nodes info %s", n.Name)
 	}
+	m.addOffered(ctx, n.ID, usage)
 	if usage.Node = n.Name; usage.Space == nil {
 		usage.Space = m.config.Spaces(n.ID)
 	}

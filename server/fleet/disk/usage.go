@@ -61,21 +61,25 @@ func (m *Manager) measure(ctx context.Context) *api.DiskUsage {
 			usage.Uses = append(usage.Uses,
 				api.DiskUse{Kind: "Docker images", Bytes: e.ImageBytes, Cleanup: "--free, for those of earlier releases"},
 				api.DiskUse{Kind: "build cache", Bytes: e.CacheBytes, Cleanup: "--free; for other builds: docker builder prune"},
-				api.DiskUse{Kind: "container files", Bytes: e.ContainerBytes, Cleanup: "with their replica"},
-				api.DiskUse{Kind: "volumes", Bytes: e.VolumeBytes, Cleanup: "only by you; see: paas volumes --all"})
+				api.DiskUse{Kind: "container files", Bytes: e.ContainerBytes, Cleanup: containerCleanup},
+				api.DiskUse{Kind: "volumes", Bytes: e.VolumeBytes, Cleanup: volumeCleanup})
 		}
 	}
 	if logsErr != nil && usage.Problem == "" {
 		usage.Problem = "logs are not divided by app, because the log store did not respond in time"
 	}
 	st := m.Store.State()
-	if note := describeUnmeasured(st, m.Self); note != "" {
-		usage.Problem = strings.TrimPrefix(usage.Problem+"; "+note, "; ")
-	}
 	usage.Apps, usage.Replicas = owned.byApp(st, m.Self), owned.largestReplicas(st, m.Self)
-	slices.SortStableFunc(usage.Uses, func(a, b api.DiskUse) int { return cmp.Compare(b.Bytes, a.Bytes) })
+	sortUses(usage.Uses)
 	return usage
 }
+
+func sortUses(all []api.DiskUse) {
+	slices.SortStableFunc(all, func(a, b api.DiskUse) int { return cmp.Compare(b.Bytes, a.Bytes) })
+}
+
+// The ways in which the data of replicas is deleted, on servers and agents.
+const containerCleanup, volumeCleanup = "with their replica", "only by you; see: paas volumes --all"
 
 // spaces returns this server's file systems with their present free space, because its agent's report may be 2 s old.
 func (m *Manager) spaces() []cluster.Space {
