@@ -92,7 +92,7 @@ func (s *Server) assemble(c Config, began time.Time) error {
 		manager.Part(),
 		s.diskPart(sessions, func(full *cluster.Error) { deployer.StopBuilds(full); pool.FailLocal(full) }, manager.Trim),
 		s.observer.Part(),
-		alerts.New(p, s.observer.Metrics(), s.peers).Part(),
+		alerts.New(p, s.observer.Metrics(), s.peers).WithNetwork(c.Overrides.Channels).Part(),
 		autoscale.New(p, s.fleet.Loads(), s.observer.Metrics()).Part(),
 		runner.Part(),
 		s.databases.Part(), s.volumes.Part(), s.backups.Part(),

@@ -26,6 +26,8 @@ type Overrides struct {
 	// Listen and Dial replace the network between hosts.
 	Listen func(network, address string) (net.Listener, error)
 	Dial   mesh.DialFunc
+	// Channels replaces the network to notification channels that use HTTP.
+	Channels mesh.DialFunc
 	// Catalogs replaces the Git servers of catalogs.
 	Catalogs catalogs.Repositories
 	// Registries replaces the registries of image updates.

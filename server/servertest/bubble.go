@@ -35,7 +35,7 @@ func RunInBubble(t *testing.T, name string, test func(*testing.T)) {
 // InMemory returns c with the network of the running bubble, if there is one.
 func InMemory(c server.Config) server.Config {
 	if n := memory.Load(); n != nil {
-		c.Overrides.Listen, c.Overrides.Dial = n.Listen, n.Dial
+		c.Overrides.Listen, c.Overrides.Dial, c.Overrides.Channels = n.Listen, n.Dial, n.Dial
 	}
 	return c
 }

@@ -25,7 +25,7 @@ type modelFile struct {
 // renamed, updates-web and updates-store.
 func modelTraits() []string {
 	return []string{"private", "second-port", "allow", "rate", "limits", "sign-in", "except", "other-volume", "no-database",
-		"login-parts", "outside-link", "migrate", "release", "variable", "shared", "secret-file"}
+		"login-parts", "outside-link", "migrate", "release", "variable", "shared", "secret-file", "assets"}
 }
 
 const (
@@ -87,6 +87,7 @@ services:
       public: {{not (has "private")}}
       {{if has "release"}}release: [migrate]{{end}}
       {{if has "updates-web"}}updates: patch{{end}}
+      {{if and (has "assets") .Built (not (has "updates-web"))}}assets: ` + assetsDir + `{{end}}
       {{if has "outside-link"}}links: {warehouse: OUTSIDE_URL}{{end}}
       {{- if not (has "private")}}
       {{if has "setup"}}setup: setup{{end}}

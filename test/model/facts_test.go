@@ -65,6 +65,12 @@ type history struct {
 	// restorePoints has the backupKey of each manual backup. shortestRetention is the lowest value that the setting has had.
 	restorePoints     map[string]bool
 	shortestRetention time.Duration
+	// served has the assets of each app, and by its digest those of each image that has run.
+	served map[string][]string
+	// cuts counts the replicas of each app that were stopped with open requests.
+	cuts map[string]int
+	// alertsSeen has the time of the first check that saw each alert.
+	alertsSeen map[cluster.AlertID]time.Time
 }
 
 func newHistory() history {
@@ -72,7 +78,8 @@ func newHistory() history {
 		markers: map[string]marker{}, shared: map[string]bool{}, ownRules: map[string]map[string]ownRule{},
 		migrated: map[string]bool{}, rejected: map[string]bool{}, patches: map[string]int{}, writers: map[cluster.VolumeID]int{},
 		unlinked: map[string]bool{}, outlived: map[string]bool{}, homes: map[string]*modelProject{},
-		detected: map[string]bool{}, restorePoints: map[string]bool{}, shortestRetention: cluster.BackupsKept}
+		detected: map[string]bool{}, restorePoints: map[string]bool{}, shortestRetention: cluster.BackupsKept,
+		served: map[string][]string{}, cuts: map[string]int{}, alertsSeen: map[cluster.AlertID]time.Time{}}
 }
 
 func (m *model) wasAsked(key string) bool {
@@ -100,7 +107,8 @@ func (m *model) check() error {
 	routes := m.leader().Server.Components().Fleet.Assigner().Routes(m.state()).Table().Routes
 	errs := []error{m.observeProjects(before), m.observeApps(), m.observeConnections(), m.observeImages(before), m.observeVolumes(),
 		m.observeSettings(), m.observeSignIn(routes), m.checkAccess(routes), m.checkRules(routes), m.checkReach(),
-		m.observeWhatIf(), m.observeCatalogs(), m.observeUpdates()}
+		m.observeWhatIf(), m.observeCatalogs(), m.observeUpdates(), m.observeAssets(), m.observeChannels(), m.checkMemory(),
+		m.checkCuts()}
 	m.observePaths(routes, before)
 	for _, key := range slices.Sorted(maps.Keys(before)) {
 		if now, exists := m.facts[key]; now != before[key] && (exists || !m.optional[key]) {

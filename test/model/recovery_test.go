@@ -192,7 +192,7 @@ func (m *model) testRestore(cluster.AppName, int) error {
 	want, from := m.recoverableData(), m.bucket
 	m.frozen, from.Test = true, true
 	defer m.stopServers()()
-	before := m.bucketObjects()
+	before, began := m.bucketObjects(), time.Now()
 	h, err := m.restoreOnNewHost(m.servers[0], from)
 	if err != nil {
 		return err
@@ -211,6 +211,9 @@ func (m *model) testRestore(cluster.AppName, int) error {
 	}
 	if !maps.EqualFunc(before, m.bucketObjects(), slices.Equal) {
 		return errors.New("the test has changed the bucket")
+	}
+	if m.channels != nil && len(m.channels.received(began, "")) > 0 { // a heartbeat would hide that the cluster is down
+		return fmt.Errorf("the test has sent %q", m.channels.received(began, ""))
 	}
 	return nil
 }

@@ -47,15 +47,17 @@ func appScenarios() map[string]string {
 	return map[string]string{
 		"manual settings survive": `
 			set a job @blog 1; resize; set a check; roll back; remove a job; roll back @ 2; set a variable; promote;
-			review @ 1; rename; restart; end reviews; unset a variable; destroy and recreate`,
+			review @ 1; rename; deploy with assets; cut requests; end reviews; unset a variable; destroy and recreate`,
 		"limits survive, and a cancelled task changes nothing": `
-			limit CPU and swap @blog 1; cancel a task; deploy; roll back; cancel a task @ 11; limit CPU and swap @ 3; roll back;
+			limit CPU and swap @blog 1; use memory; cancel a task; deploy with assets; roll back; cancel a task @ 11;
+			limit CPU and swap @ 3; roll back;
 			limit CPU and swap @shop/web 2; apply`,
-		"a hang changes nothing, and bots stay blocked": `
-			block a bot @blog 1; hang; rename; hang; deploy; hang @ 1; roll back; review @ 1; set a check; hang; block a bot;
-			block a bot @shop/web 1; hang; apply; clone`,
+		"a hang changes nothing, bots stay blocked, and alerts reach their channels": `
+			set channels @blog; block a bot @ 1; hang; use memory @ 1; rename; hang; deploy with assets; hang @ 1; roll back;
+			review @ 1; set a check; hang; block a bot;
+			block a bot @shop/web 1; hang; apply; clone; await an alert`,
 		"previews tell whether there is downtime": `
-			restart; detach the volume; restart; set a variable; set a variable; set a variable @ 1; roll back; deploy;
+			cut requests; detach the volume; restart; set a variable; set a variable; set a variable @ 1; roll back; deploy;
 			link; promote; deploy in a task; retry with a variable; roll back @ 1`,
 		"a rollback can skip the release command": `
 			apply @shop/web release; set a variable; roll back @ 24`,
@@ -67,10 +69,10 @@ func appScenarios() map[string]string {
 			set a limit @ 9; set sign-in @ 2; set an allowlist @ 1; review; set a password @ 1; deploy @ 2; roll back;
 			promote; rename; change the leader; set a limit; destroy and recreate`,
 		"build and cluster settings survive": `
-			viewer: set build settings @blog 1!; developer: change a setting!; set build settings @ 1; deploy;
+			viewer: set build settings @blog 1!; developer: change a setting!; set build settings @ 1; deploy with assets;
 			deploy with a build command; roll back; review; set the backup time; change a setting; change a setting @ 3;
 			developer: change a catalog!; change a catalog; change the leader; change a catalog; change a catalog @ 1;
-			set build settings; deploy`,
+			set build settings; deploy with assets @ 3`,
 		"an update outlasts its file, a rename and a restore": `
 			set an update policy @shop/web 3!; open a window; viewer: check the image!; apply; open a window @ 1; rename;
 			open a window @ 2; restore a volume in place; open a window @ 3; check the image; set an update policy;
@@ -117,8 +119,9 @@ func dataScenarios() map[string]string {
 			restore a database in place @ 1; retry a restore in place; viewer: import a volume!; import a volume @ 1;
 			download a volume; schedule backups`,
 		"a recovery brings everything back": `
-			add a bucket @site/web; restore a database in place @ 1; import a volume; test a restore; lose everything;
-			restore a volume in place; replace the bucket; let days pass @ 2; lose everything; apply @ 1; roll back`,
+			add a bucket @site/web; set channels; restore a database in place @ 1; import a volume; cut requests; use memory;
+			test a restore; lose everything; restore a volume in place; replace the bucket; let days pass @ 2;
+			lose everything; apply @ 1; roll back`,
 		"a rehearsal changes nothing": `
 			viewer: rehearse @staging!; rehearse @ 1; rename a database; rename; restore a database in place; rehearse;
 			rotate; rehearse in a task`,
@@ -145,7 +148,8 @@ func projectScenarios() map[string]string {
 			change the leader; push a broken commit; push a commit @ 1; roll back; share a variable;
 			look around @site/store 2; push a commit @site/web 3; approve the commit`,
 		"a shared variable undoes no rollback": `
-			push a commit @site/web shared; push a commit @ variable; roll back; share a variable; approve the commit`,
+			push a commit @site/web shared assets; push a commit @ 1 variable; roll back;
+			share a variable; approve the commit`,
 		"a promotion repeats a migration, and keeps an update": `
 			apply @shop/web migrate; clone; open a window @shop/store; promote a project @shop/web 1 failing!;
 			promote a project @ 1`,
@@ -189,7 +193,8 @@ func projectScenarios() map[string]string {
 func clusterScenarios() map[string]string {
 	return map[string]string{
 		"a build continues under the next leader": `
-			label a build node @blog 3; deploy across leaders; rename; review @ 1; label a build node @ 4;
+			label a build node @blog 3; set channels @ 3; cut requests @ 1; use memory; deploy across leaders; rename;
+			deploy with assets; review @ 1; label a build node @ 4;
 			deploy across leaders @shop/web; roll back @blog; label a build node @ 8; deploy across leaders;
 			deploy in a task; change the leader; change the leader @ 1`,
 		"volumes move together": `

@@ -27,7 +27,10 @@ type model struct {
 	t        *testing.T
 	servers  servertest.Group
 	programs *servertest.StubPrograms
+	assets   *modelAssets
 	forge    *forgetest.Server
+	// channels is nil until the cluster has notification channels.
+	channels *modelChannels
 	// names has the present names of the apps blog and staging.
 	names [2]cluster.AppName
 	// labels identify apps across renames, by their IDs.
@@ -66,14 +69,14 @@ const roomyNode = 32 << 30
 
 // startModel starts a cluster without apps. Only the first server has flags for ACME.
 func startModel(t *testing.T, size modelCluster) *model {
-	programs := newStubPrograms()
+	programs, assets := newStubPrograms(), &modelAssets{files: map[string][]string{}}
 	first := servertest.MakeHost(t, func(s *servertest.StubImages, _ builder.Config) (deploy.Images, error) {
-		return modelImages{s, programs}, nil
+		return modelImages{s, programs, assets}, nil
 	})
 	first.Catalogs, first.Agent.Programs, first.Agent.MemoryBytes = &movingRepository{}, programs, size.memoryBytes
 	first.RaftTimeout, first.ACME = servertest.SteadyLead, mesh.ACMESettings{Directory: "https://ca.example.com/directory", Email: "ops@example.com"}
 	m := &model{t: t, servers: servertest.GrowGroup(t, first, size.servers), programs: programs, names: [2]cluster.AppName{"blog", "staging"},
-		labels: map[cluster.AppID]string{}, projects: map[cluster.ProjectName]*modelProject{}, history: newHistory()}
+		labels: map[cluster.AppID]string{}, projects: map[cluster.ProjectName]*modelProject{}, history: newHistory(), assets: assets}
 	for _, h := range m.servers {
 		h.Agent.Disk.With(func() { h.Agent.Disk.Dump = "empty" })
 	}

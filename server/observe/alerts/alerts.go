@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
 	"paas/internal/wait"
@@ -233,6 +234,14 @@ func New(p *control.Plane, m Querier, peers *control.Peering) *Alerter {
 	}
 	return &Alerter{Plane: p, metrics: m, notifier: n,
 		problems: map[cluster.AlertName]string{}, histories: map[cluster.AlertName]*ruleHistory{}}
+}
+
+// WithNetwork makes a reach its channels through dial, unless that is nil, and returns a. Call it before Part.
+func (a *Alerter) WithNetwork(dial mesh.DialFunc) *Alerter {
+	guard := a.Guard(true)
+	guard.Dial = dial
+	a.notifier.sender = notify.NewSender(guard)
+	return a
 }
 
 // Part returns the loops, the route and the API services of alerts.
