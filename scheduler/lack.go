@@ -34,6 +34,14 @@ func LackOf(s *cluster.State, app cluster.AppName, version cluster.ReleaseVersio
 	return w.lack(d)
 }
 
+// LackOfNew returns what a process that has no release yet lacks on a node, or with "" on all of them.
+func LackOfNew(s *cluster.State, p cluster.Process, node cluster.NodeID) Lack {
+	w := newWorld(s)
+	d := w.demandOfProcess(p, "")
+	d.pin = node
+	return w.lack(d)
+}
+
 // lack returns what d lacks on the hosts that only their capacity excludes. A host that is too small for d counts only if
 // all are.
 func (w *world) lack(d demand) Lack {

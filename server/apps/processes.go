@@ -106,7 +106,7 @@ func (s *processService) Scale(ctx context.Context, name cluster.AppName, in api
 		return nil, err
 	}
 	if err := fits(st, app, quantities); err != nil {
-		return nil, control.WithFixesForLack(ctx, st, scheduler.LackToFit(st, name, quantities), err)
+		return nil, control.WithRoomFixes(ctx, st, scheduler.LackToFit(st, name, quantities), err)
 	}
 	if _, err := s.Store.Propose(ctx, command.Scale{By: s.By(ctx), App: name, Quantities: quantities}); err != nil {
 		return nil, err

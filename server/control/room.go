@@ -95,21 +95,11 @@ func cpuFixes(all []*footprint) (fixes cluster.Fixes) {
 	return fixes
 }
 
-// WithFixesForLack adds RoomFixes to a refusal for lack of room. It returns any other error unchanged.
-func WithFixesForLack(ctx context.Context, st *cluster.State, lack scheduler.Lack, err error) error {
+// WithRoomFixes adds RoomFixes to a refusal for lack of room. It returns any other error unchanged.
+func WithRoomFixes(ctx context.Context, st *cluster.State, lack scheduler.Lack, err error) error {
 	e, ok := err.(*cluster.Error)
 	if !ok || e.Code != "unplaceable" {
 		return err
 	}
 	return e.WithFixes(e.AllFixes().Or(RoomFixes(ctx, st, lack)...)...)
-}
-
-// WithRoomFixes is WithFixesForLack for the refusal of a new database. That lacks memory if it offers a smaller plan.
-func WithRoomFixes(ctx context.Context, st *cluster.State, err error) error {
-	e, ok := err.(*cluster.Error)
-	if !ok {
-		return err
-	}
-	offersPlan := slices.ContainsFunc(e.AllFixes(), func(f cluster.Fix) bool { return len(f.Flags) > 0 && f.Flags[0].Name == "plan" })
-	return WithFixesForLack(ctx, st, scheduler.Lack{Memory: offersPlan}, err)
 }

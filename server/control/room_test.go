@@ -36,17 +36,3 @@ func TestRoomFixesNameOnlyOversizedAppsThatTheCallerSees(t *testing.T) {
 		}
 	}
 }
-
-func TestADatabaseGetsAdviceOnMemoryOnlyIfItLacksMemory(t *testing.T) {
-	ctx, st := crowded(t)
-	refusal := cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "there is no room")
-	for e, want := range map[*cluster.Error]int{
-		refusal.WithFlags("choose a smaller one", "plan=PLAN"):            2,
-		refusal.WithFix("see the nodes' sizes", "paas nodes"):             1,
-		(&scheduler.Shortage{Reason: "full", Disk: true}).Refuse(refusal): 1,
-	} {
-		if got := WithRoomFixes(ctx, st, e).(*cluster.Error).AllFixes(); len(got) != want {
-			t.Errorf("%q became %q", e.Hint, got)
-		}
-	}
-}

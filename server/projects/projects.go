@@ -151,7 +151,7 @@ func (m *Manager) PrepareProject(ctx context.Context, in api.Project, send func(
 	}
 	plan, lack, err := m.plan(ctx, in)
 	if err == nil { // the store would refuse an effect only when the project is partly applied
-		err = cmp.Or(control.WithFixesForLack(ctx, m.Store.State(), lack, applicable(plan, lack, in.IfPlan)),
+		err = cmp.Or(control.WithRoomFixes(ctx, m.Store.State(), lack, applicable(plan, lack, in.IfPlan)),
 			confirmWithApply(m.By(ctx).Terms.Check(plan.Effects), in.Name))
 	}
 	if err != nil {

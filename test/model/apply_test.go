@@ -78,6 +78,9 @@ func (m *model) askPlan(plan *api.ProjectPlan) {
 		if slices.ContainsFunc(s.Changes, func(c api.PlanChange) bool { return c.Subject == "visitors" }) {
 			m.ask(s.App, "visitors")
 		}
+		if slices.ContainsFunc(s.Changes, func(c api.PlanChange) bool { return c.Subject == "plan" }) {
+			m.ask(s.App, "size")
+		}
 		if s.Action == api.ActionDestroy {
 			m.ask(s.App, "")
 		}

@@ -19,6 +19,9 @@ func (m *model) lastCommit(name cluster.ProjectName) cluster.SourceCommit {
 // askCommit allows what a commit may do without approval.
 func (m *model) askCommit(name cluster.ProjectName) {
 	m.askFile(name)
+	if db := m.state().Members(name)["db"]; db != nil {
+		m.ask(db.Name, "size") // the file states its plan
+	}
 	if web := m.state().Members(name)["web"]; web != nil {
 		m.ask(web.Name, "visitors") // its setup job may succeed
 	}

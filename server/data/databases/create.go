@@ -110,7 +110,8 @@ func (s *Manager) describeService(
 		return create, l, err
 	}
 	if create, err = createCommand(s.Store.State(), in, recipe, plan); err != nil {
-		return create, l, control.WithRoomFixes(ctx, s.Store.State(), err)
+		st := s.Store.State()
+		return create, l, control.WithRoomFixes(ctx, st, scheduler.LackOfNew(st, *plan.Size(), create.Node), err)
 	}
 	if in.Disk != "" && !in.Reuse {
 		if err := s.volumes.CheckDisk(create.Node, in.Disk, 0, "database "+string(in.Name)+" was not created"); err != nil {
