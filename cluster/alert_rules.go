@@ -189,32 +189,32 @@ func renameInRegexps(query string, from, to AppName) string {
 // AlertRules returns the effective rules, sorted by name: the default rules merged with the operators' rules.
 func (s *State) AlertRules() []AlertRule {
 	all := DefaultAlertRules()
-	if s.Settings().FeatureLevel < LevelRecovery { // commands look rules up, and older servers must get the same result
+	if !s.Supports(LevelRecovery) { // commands look rules up, and older servers must get the same result
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return slices.Contains(recoveryAlertRules, r.Name) })
 	}
-	if s.Settings().FeatureLevel < levelInternalCertificate {
+	if !s.Supports(levelInternalCertificate) {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool {
 			return r.Name == alertInternalCertificate || r.Name == alertSourceFailing || r.Name == alertProjectSource
 		})
 	}
-	if s.Settings().FeatureLevel < LevelRouting {
+	if !s.Supports(LevelRouting) {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertConnections })
 	}
-	if s.Settings().FeatureLevel < LevelSizes {
+	if !s.Supports(LevelSizes) {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertMemoryHigh })
 	}
-	if s.Settings().FeatureLevel < LevelHangs {
+	if !s.Supports(LevelHangs) {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertNotResponding })
 	}
-	if s.Settings().FeatureLevel < levelUpdates {
+	if !s.Supports(levelUpdates) {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertImageOutdated })
 	}
-	if s.Settings().FeatureLevel < LevelOrigins {
+	if !s.Supports(LevelOrigins) {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool {
 			return r.Name == alertCommitHeld || r.Name == alertDataRollback || r.Name == alertWritesLost
 		})
 	}
-	if s.Settings().FeatureLevel < LevelRedundancy {
+	if !s.Supports(LevelRedundancy) {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == AlertRedundancyLost })
 	}
 	for own := range radix.Values(s.alertRules) {

@@ -29,7 +29,7 @@ func (s *State) IdentityOf(name AppName) AppID {
 // The log index alone would repeat after a restore, and in another cluster on the same Docker Engine. The number has 15
 // digits, so it differs from the index in the key of an older app.
 func (d *Draft) NewAppID(name AppName, at time.Time) AppID {
-	if d.s.settings.FeatureLevel < LevelAppIDs {
+	if !d.s.Supports(LevelAppIDs) {
 		return ""
 	}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %d", d.s.settings.ID, d.s.index, at.UnixNano()))

@@ -24,7 +24,7 @@ func (n *Node) IsBuildNode() bool { return n.BuildMode() == BuildsOnly || n.Buil
 
 // OpenForBuilds reports whether n can take builds from another node, regardless of its label and its health.
 func (n *Node) OpenForBuilds() bool {
-	return n.Schedule() == ScheduleOpen && (n.Apps || n.Server) && n.FeatureLevel >= LevelBuildNodes
+	return n.Schedule() == ScheduleOpen && (n.Apps || n.Server) && n.Supports(LevelBuildNodes)
 }
 
 // Reserved reports whether n is reserved for builds.

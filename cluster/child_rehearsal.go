@@ -36,7 +36,7 @@ func (s *State) IsRehearsalCopy(a *App) bool {
 // CheckIsolation returns a KindConflict error if a node would not isolate the containers of a rehearsal.
 func (s *State) CheckIsolation() error {
 	for n := range s.Nodes() {
-		if n.Apps && n.FeatureLevel < LevelRehearsals {
+		if n.Apps && !n.Supports(LevelRehearsals) {
 			return Conflict("upgrade", "rehearsals are not possible yet").
 				Because("node %s runs version %s, which cannot isolate them", n.Name, n.Version).
 				WithFix("upgrade it", "paas cluster upgrade")

@@ -87,7 +87,7 @@ type Failure struct {
 // trial. It is not if its replicas crash: the next release may then be part of a fix, and is kept.
 func (s *State) CanServeAgain(app *App, at time.Time) bool {
 	r, err := s.Release(app.Name, app.Current)
-	if err != nil || s.Settings().FeatureLevel < LevelTrials {
+	if err != nil || !s.Supports(LevelTrials) {
 		return false
 	}
 	troubled := false

@@ -10,7 +10,7 @@ import (
 // SuccessesSince returns the deployments that have succeeded after a Raft index, in that order. The results are copies,
 // and each has its SucceededIndex.
 func (s *State) SuccessesSince(index uint64) (all []Deployment) {
-	if s.Settings().FeatureLevel < LevelStoredFacts {
+	if !s.Supports(LevelStoredFacts) {
 		return s.successesFromEvents(index)
 	}
 	for x := range radix.Values(s.deployments) {

@@ -114,7 +114,7 @@ func (l Leftovers) stored() *Leftovers {
 
 // changeLeftovers lets change edit a copy of an app's Leftovers. It does nothing below LevelRecovery.
 func (d *Draft) changeLeftovers(app App, change func(*Leftovers)) {
-	if d.s.settings.FeatureLevel < LevelRecovery {
+	if !d.s.Supports(LevelRecovery) {
 		return
 	}
 	l := Leftovers{CloneConfig(app.leftovers().Volumes), slices.Clone(app.leftovers().Archives)}
@@ -175,7 +175,7 @@ func (d *Draft) AddLeftoverArchive(x *Archive, v *Volume) {
 // releaseName removes the SSO group roles and the silences of an app that is gone, so that they do not apply to the
 // next app of that name. It does nothing below LevelRecovery, because older servers keep them.
 func (d *Draft) releaseName(name AppName) {
-	if d.s.settings.FeatureLevel < LevelRecovery {
+	if !d.s.Supports(LevelRecovery) {
 		return
 	}
 	inApp := func(g GroupRole) bool { return g.App == name }
@@ -195,7 +195,7 @@ func (d *Draft) releaseName(name AppName) {
 // app, and reassigns that app's events to the cluster, where users with a role only in the new app cannot see them. It
 // does nothing below LevelRecovery.
 func (d *Draft) ClaimName(name AppName) {
-	if d.s.settings.FeatureLevel >= LevelRecovery {
+	if d.s.Supports(LevelRecovery) {
 		d.releaseName(name)
 		d.moveEvents(name, "")
 	}

@@ -6,6 +6,16 @@ package cluster
 // This file lists the features of all levels. Levels 1 and 2 differ only in their commands.
 const FeatureLevel = 6
 
+// Supports reports whether the cluster may use a feature, which is one of the constants below. That requires all servers
+// to have its level.
+func (s *State) Supports(feature int) bool { return s.settings.Supports(feature) }
+
+// Supports is State.Supports.
+func (s *Settings) Supports(feature int) bool { return s.FeatureLevel >= feature }
+
+// Supports reports whether the node's program has a feature.
+func (n *Node) Supports(feature int) bool { return n.FeatureLevel >= feature }
+
 // The features of level 3.
 const (
 	LevelAlerts       = 3 // alerts

@@ -227,7 +227,7 @@ func (s *State) portRoutes(a *App) (routes []PortRoute) {
 // RequireProjects returns refusal with a reason if a node that runs apps or a router is below LevelProjects.
 func (s *State) RequireProjects(refusal *Error) error {
 	for n := range radix.Values(s.nodes) {
-		if (n.Apps || n.Router) && n.FeatureLevel < LevelProjects {
+		if (n.Apps || n.Router) && !n.Supports(LevelProjects) {
 			return refusal.Because("node %s runs version %s, which does not support it", n.Name, n.Version).
 				WithHint("upgrade " + n.Name + ", then try again")
 		}

@@ -135,7 +135,7 @@ func (p Process) validateSize(bad func(format string, args ...any) error) error 
 
 // IsElastic reports whether app is Elastic, or becomes so with its first release.
 func (s *State) IsElastic(app *App) bool {
-	return app.Elastic || app.Latest == 0 && app.Service == nil && s.Settings().FeatureLevel >= LevelSizes
+	return app.Elastic || app.Latest == 0 && app.Service == nil && s.Supports(LevelSizes)
 }
 
 // ElasticMemory returns the default memory limit in an Elastic app: three quarters of the largest node, between

@@ -28,7 +28,7 @@ func (p *Project) SetConfigAside() {
 // AssignProjectIDs gives an ID to each project that was written since the state before and has none. It does nothing below
 // LevelOrigins. The log index alone would repeat after a restore.
 func (d *Draft) AssignProjectIDs(before *State, at time.Time) {
-	if d.s.settings.FeatureLevel < LevelOrigins || d.s.projects == before.projects {
+	if !d.s.Supports(LevelOrigins) || d.s.projects == before.projects {
 		return
 	}
 	for _, found := range d.State().Since(before).Projects() {

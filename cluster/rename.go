@@ -110,7 +110,7 @@ func (d *Draft) RenameApp(app App, to AppName, at time.Time) {
 	app.FormerNames = append(withoutName(app.FormerNames, to), from)
 	app.FormerNames = app.FormerNames[max(0, len(app.FormerNames)-maxFormerNames):]
 	app.Name, app.Autoscale = to, CloneConfig(app.Autoscale)
-	if d.s.settings.FeatureLevel >= LevelRecovery {
+	if d.s.Supports(LevelRecovery) {
 		app.NamedAt = app.ownNames(since)
 	}
 	for t, policy := range app.Autoscale { // each type once: order does not matter
@@ -252,7 +252,7 @@ func (d *Draft) renameRecords(from, to AppName) {
 	s := d.State()
 	d.moveEvents(from, to)
 	for a := range s.Alerts() {
-		if a.Labels["app"] == string(from) && s.settings.FeatureLevel >= LevelRecovery {
+		if a.Labels["app"] == string(from) && s.Supports(LevelRecovery) {
 			now := *a
 			now.Labels = CloneConfig(a.Labels)
 			now.Labels["app"] = string(to)
@@ -261,7 +261,7 @@ func (d *Draft) renameRecords(from, to AppName) {
 	}
 	for r := range radix.Values(s.alertRules) {
 		query := renameInQuery(r.Query, from, to)
-		if s.settings.FeatureLevel >= LevelRecovery {
+		if s.Supports(LevelRecovery) {
 			query = renameInRegexps(query, from, to)
 		}
 		if query != r.Query {

@@ -26,7 +26,7 @@ func (r Reservation) Sub(o Reservation) Reservation {
 // Reserves returns the reservation for one replica of p.
 func (s *Settings) Reserves(p Process) Reservation {
 	r := Reservation{MemoryBytes: p.MemoryBytes, CPUMilli: p.CPUMilli}
-	if s.FeatureLevel < LevelReservations {
+	if !s.Supports(LevelReservations) {
 		return r
 	}
 	if !p.requestsCPU() {

@@ -169,7 +169,7 @@ func (s *State) OnTrial(app *App, now time.Time) *Deployment {
 		case x == nil || !d.CreatedAt.Before(since.Add(TrialTime)):
 		case d.State.Ended():
 			// Releases are rolled back from the newest to the oldest, so a later deployment may have ended earlier.
-			if d.FinishedAt.After(since) || s.Settings().FeatureLevel < LevelOrigins {
+			if d.FinishedAt.After(since) || !s.Supports(LevelOrigins) {
 				since = d.FinishedAt
 			}
 		default:

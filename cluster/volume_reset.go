@@ -17,7 +17,7 @@ func (e *Event) ResetsVolume() bool {
 // whose events are still kept. The caller must not change the result.
 func (s *State) VolumeResets() map[AppName]map[VolumeName]time.Time {
 	all := map[AppName]map[VolumeName]time.Time{}
-	if s.Settings().FeatureLevel < LevelStoredFacts {
+	if !s.Supports(LevelStoredFacts) {
 		for e := range s.EventsSince(0) {
 			if e.ResetsVolume() {
 				all[e.App] = CloneConfig(all[e.App])

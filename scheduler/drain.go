@@ -44,7 +44,7 @@ func (p *pass) drained(v *appView, r *replica) bool {
 // noteCut reports the requests that r still has at the end of its drain time. More time would not help one that has failed.
 func (p *pass) noteCut(v *appView, r *replica) {
 	n := p.acks.inFlight[r.a.ID] - p.acks.streams[r.a.ID]
-	if n > 0 && r.healthy() && !r.lost() && !r.a.Hung() && p.state.Settings().FeatureLevel >= cluster.LevelHangs {
+	if n > 0 && r.healthy() && !r.lost() && !r.a.Hung() && p.state.Supports(cluster.LevelHangs) {
 		p.plan.Cuts = append(p.plan.Cuts, cluster.Cut{ID: r.a.ID, Requests: n, Drain: p.drainTime(v, r)})
 	}
 }

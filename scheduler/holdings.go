@@ -50,7 +50,7 @@ func used(h cluster.HeldVolume) bool { return h.Content != cluster.ContentUnused
 // complete reports whether every node that is up and able to report has done so.
 func (h Holdings) complete(s *cluster.State) bool {
 	for n := range s.Nodes() {
-		if _, reported := h[n.ID]; !reported && n.Apps && n.State != cluster.NodeDown && n.FeatureLevel >= cluster.LevelRecovery {
+		if _, reported := h[n.ID]; !reported && n.Apps && n.State != cluster.NodeDown && n.Supports(cluster.LevelRecovery) {
 			return false
 		}
 	}

@@ -82,7 +82,7 @@ func (p *pass) planJob(app *cluster.App, t cluster.ProcessType, job *cluster.Job
 	state := app.Jobs[t]
 	f := cluster.Fire{App: app.Name, Type: t, Release: app.Current, Due: schedule.Last(p.now)}
 	p.wake(schedule.Next(p.now))
-	if state.LastDue.Sub(p.now) > cluster.MaxClockLead && p.state.Settings().FeatureLevel >= cluster.LevelClockCorrection {
+	if state.LastDue.Sub(p.now) > cluster.MaxClockLead && p.state.Supports(cluster.LevelClockCorrection) {
 		p.markVolatile()
 		f.Rewinds = new(state.LastDue)
 		p.plan.Fires = append(p.plan.Fires, f)

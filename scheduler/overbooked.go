@@ -10,7 +10,7 @@ import (
 // has shrunk, or if its replicas use more than they reserve. That must not prevent an update that needs no more room,
 // or the return from one that has failed.
 func (w *world) mayReplace(g *group, r *replica) bool {
-	if r.lost() || w.state.Settings().FeatureLevel < cluster.LevelSizes {
+	if r.lost() || !w.state.Supports(cluster.LevelSizes) {
 		return false
 	}
 	spare, others := w.state.ClaimOf(r.a).Sub(g.demand.stated().Reservation), g.demand

@@ -27,7 +27,7 @@ type Ticket struct {
 
 // NewTicket returns a ticket for the current term, or the zero value until all servers understand tickets.
 func (s *Store) NewTicket() (t Ticket) {
-	if r := s.raft.Load(); r != nil && s.State().Settings().FeatureLevel >= cluster.LevelTickets {
+	if r := s.raft.Load(); r != nil && s.State().Supports(cluster.LevelTickets) {
 		t.after = r.CommitIndex()
 		binary.BigEndian.PutUint64(t.stamp[:], r.CurrentTerm())
 		_, _ = rand.Read(t.stamp[8:]) // never fails

@@ -20,7 +20,7 @@ type Encoder struct {
 // NewEncoder returns the Encoder for a session that began with hello.
 func (s *SessionServer) NewEncoder(hello *Hello) *Encoder {
 	return &Encoder{deltas: hello.Deltas, rosterDigest: hello.RosterDigest, rosters: &s.rosters,
-		paths: hello.Node.FeatureLevel >= cluster.LevelRouting}
+		paths: hello.Node.Supports(cluster.LevelRouting)}
 }
 
 // Sent returns the indexes of the sets that were encoded last.

@@ -43,7 +43,7 @@ func (s *SessionServer) pushWelcome(ctx context.Context, control *streamWire, no
 	}
 	for {
 		now, changed := s.welcome()
-		if node.FeatureLevel < cluster.LevelSettings {
+		if !node.Supports(cluster.LevelSettings) {
 			if now.ACME != sent.ACME {
 				return errors.New("the ACME settings changed")
 			}

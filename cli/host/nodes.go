@@ -294,7 +294,7 @@ func explainBuildLabel(o *display.Output, n *api.NodeDetail, mode string) {
 	case mode == "" || mode == cluster.BuildsOff:
 	case mode != cluster.BuildsOn && mode != cluster.BuildsOnly:
 		o.Warnf("%s builds as if it had no label, because %q is not one of \"only\", \"on\" and \"off\"", n.Name, mode)
-	case n.FeatureLevel < cluster.LevelBuildNodes:
+	case !n.Supports(cluster.LevelBuildNodes):
 		o.Warnf("%s gets builds only after an upgrade", n.Name)
 	case n.Cordoned || n.Draining:
 		o.Warnf("%s gets builds only after: paas nodes uncordon %[1]s", n.Name)

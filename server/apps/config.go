@@ -168,7 +168,7 @@ func (s Decider) changes(by command.By, st *cluster.State, app *cluster.App, in 
 	cmd := &command.ChangeConfig{By: by, App: app.Name}
 	for _, key := range st.FileKeys(app) { // a value moves out of the file by being set again
 		_, named := in.Set[key]
-		if named && set[key].Box == nil && !app.Config[key].Overrides && st.Settings().FeatureLevel >= cluster.LevelOrigins {
+		if named && set[key].Box == nil && !app.Config[key].Overrides && st.Supports(cluster.LevelOrigins) {
 			cmd.Claim = append(cmd.Claim, key)
 		}
 	}

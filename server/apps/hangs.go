@@ -65,7 +65,7 @@ func (m *Manager) planHangs(st *cluster.State, watched, reported map[cluster.All
 			continue
 		}
 		var facts scheduler.HangFacts
-		if reported[id] && st.Settings().FeatureLevel >= cluster.LevelHangs {
+		if reported[id] && st.Supports(cluster.LevelHangs) {
 			facts = m.hangFacts(st, a)
 		}
 		if next := scheduler.NextHang(a, facts, time.Now().UTC()); next != *cmp.Or(a.Hang, &cluster.Hang{}) {

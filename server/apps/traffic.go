@@ -70,7 +70,7 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 			Because("%s is a database, and its connections do not pass the router", name).
 			WithDetails("only linked apps and the addresses that a public port allows can connect", "paas help ports")
 	}
-	early := info.Cached && st.Settings().FeatureLevel < cluster.LevelRecovery
+	early := info.Cached && !st.Supports(cluster.LevelRecovery)
 	if early {
 		info.Cached = false
 	}

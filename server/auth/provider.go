@@ -73,7 +73,7 @@ func (s *userService) SetProvider(ctx context.Context, in api.SetProvider) (*api
 			return nil, err
 		}
 	}
-	if (p.GitHub || len(p.Scopes) > 0) && st.Settings().FeatureLevel < cluster.LevelProviderOptions {
+	if (p.GitHub || len(p.Scopes) > 0) && !st.Supports(cluster.LevelProviderOptions) {
 		return nil, cluster.Conflict("upgrade", "the identity provider was not set").
 			Because("not all servers support GitHub and --scopes yet").WithHint("upgrade all servers, then try again")
 	}

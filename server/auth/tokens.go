@@ -231,7 +231,7 @@ func (s *tokenService) purgeExpired(ctx context.Context) error {
 	for {
 		st := s.Store.State()
 		ids := expiredTokens(st, time.Now())
-		if len(ids) > 0 && st.Settings().FeatureLevel >= cluster.LevelUsers {
+		if len(ids) > 0 && st.Supports(cluster.LevelUsers) {
 			if _, err := s.Store.Propose(ctx, command.ForgetTokens{By: control.Platform(), IDs: ids}); err != nil && ctx.Err() == nil {
 				s.Log.Warn("failed to delete expired tokens; retrying in 1h", "err", err)
 			}

@@ -26,7 +26,7 @@ func (p *Plane) By(ctx context.Context) command.By {
 func (p *Plane) CleanupBy(ctx context.Context) command.By {
 	b := command.By{Actor: rest.ActorFrom(ctx).Name, At: time.Now().UTC()}
 	b.Actor = cmp.Or(b.Actor, "paas")
-	if p.Store.State().Settings().FeatureLevel >= cluster.LevelUsers { // older servers reject these fields
+	if p.Store.State().Supports(cluster.LevelUsers) { // older servers reject these fields
 		b.Source, b.Request = rest.Address(ctx), rest.RequestID(ctx)
 	}
 	return b

@@ -24,7 +24,7 @@ type Handover struct {
 // CanHandOver reports whether another server could continue a build. A single server does not resume builds after a
 // restart, which a build may have caused.
 func (d *Deployer) CanHandOver() bool {
-	return d.Store.State().Settings().FeatureLevel >= cluster.LevelBuildNodes && len(d.Voters().Others) > 0
+	return d.Store.State().Supports(cluster.LevelBuildNodes) && len(d.Voters().Others) > 0
 }
 
 // recordStart records the build of a job, or takes over the one that an earlier leader has left for the same request.

@@ -346,7 +346,7 @@ func (w *watcher) tellRules(st *cluster.State, x *cluster.Deployment) {
 	if x.TrafficChange != "" {
 		w.r.Warn(x.TrafficChange)
 	}
-	if x.Index == 0 || st.Settings().FeatureLevel >= cluster.LevelStoredFacts {
+	if x.Index == 0 || st.Supports(cluster.LevelStoredFacts) {
 		return
 	}
 	for e := range st.EventsSince(x.Index - 1) { // during an upgrade, only the event has it

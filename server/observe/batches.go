@@ -23,7 +23,7 @@ func (c *collector) replicateBatch(ctx context.Context, b *telemetry.Batch) {
 	if c.onMetrics != nil {
 		c.onMetrics(b.Moments)
 	}
-	if c.Store.State().Settings().FeatureLevel < cluster.LevelPackedMetrics {
+	if !c.Store.State().Supports(cluster.LevelPackedMetrics) {
 		var text bytes.Buffer
 		if err := b.Encode(&text); err != nil {
 			c.Log.Error("dropped metrics that could not be encoded", "err", err)

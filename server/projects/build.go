@@ -49,7 +49,7 @@ func (p *pass) buildOptions(s *service) (_ *builder.Service, digest string, err 
 // storedDigest returns the form of a build's digest that a release keeps. The client's hash covers the arguments, so a
 // reader of the state could test guesses of them. A server below cluster.LevelOrigins would rebuild for a keyed one.
 func (p *pass) storedDigest(digest string) string {
-	if digest == "" || p.st.Settings().FeatureLevel < cluster.LevelOrigins {
+	if digest == "" || !p.st.Supports(cluster.LevelOrigins) {
 		return digest
 	}
 	mac := p.Sealer.NewMAC()

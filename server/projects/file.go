@@ -35,7 +35,7 @@ func checkFile(f *api.ProjectFile) error {
 func (p *pass) storeFile() error {
 	project, _ := p.st.Project(p.project.Name)
 	f, stored := p.project.File, &command.StoredFile{}
-	if p.st.Settings().FeatureLevel < cluster.LevelEnvironments || f == nil && project.File.Box == nil || len(p.services) == 0 {
+	if !p.st.Supports(cluster.LevelEnvironments) || f == nil && project.File.Box == nil || len(p.services) == 0 {
 		return nil
 	}
 	if f != nil {

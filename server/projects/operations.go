@@ -48,7 +48,7 @@ func applyLocks(st *cluster.State, p *api.Project) []cluster.TaskLock {
 // ApplyProject implements api.ProjectTaskService.
 func (m *Manager) ApplyProject(ctx context.Context, in api.Project, sources api.Uploads, send func(api.Progress)) (*api.DeployResult, error) {
 	singly := cluster.Conflict(api.CodeApplySingly, "the project cannot be applied in a task")
-	if m.Store.State().Settings().FeatureLevel < cluster.LevelTaskResults {
+	if !m.Store.State().Supports(cluster.LevelTaskResults) {
 		return nil, singly.Because("not all servers are upgraded")
 	}
 	if encoded, _ := json.Marshal(in); len(encoded) > maxStoredBytes { // it was decoded from JSON

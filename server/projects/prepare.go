@@ -99,10 +99,10 @@ func (p *pass) member(s *service) cluster.ProjectMember {
 	}
 	m.Name, m.Service, m.Aliases, m.DependsOn = p.project.Name, s.Name, sorted(s.Aliases), sorted(s.DependsOn)
 	m.Adopted = s.Added
-	if p.st.Settings().FeatureLevel >= cluster.LevelProjectRevisions {
+	if p.st.Supports(cluster.LevelProjectRevisions) {
 		m.Revision = max(m.Revision, p.project.Revision)
 	}
-	m.Declared = s.declared() && p.st.Settings().FeatureLevel >= cluster.LevelOrigins
+	m.Declared = s.declared() && p.st.Supports(cluster.LevelOrigins)
 	return m
 }
 

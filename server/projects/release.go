@@ -267,7 +267,7 @@ func (p *pass) omitsPort(s *service) bool {
 	if s.CopyOf != nil {
 		return s.Declaration.OmitPort
 	}
-	return cluster.ComposeOwnPort.AppliesTo(p.member(s).Revision) && p.st.Settings().FeatureLevel >= cluster.LevelOrigins
+	return cluster.ComposeOwnPort.AppliesTo(p.member(s).Revision) && p.st.Supports(cluster.LevelOrigins)
 }
 
 // addShared adds the project's variables to an update: those that replace a removed value, and those that the app is yet to

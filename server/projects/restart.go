@@ -22,9 +22,9 @@ func (p *pass) adaptRestart(s *service) {
 	current, t := cmp.Or(p.current(s), &cluster.Release{}), s.processType()
 	wasJob := current.Declaration != nil && current.Declaration.Once && hasSucceeded(p.app(s)) &&
 		!cluster.ComposeExplicitJobs.AppliesTo(p.member(s).Revision)
-	supported := p.st.Settings().FeatureLevel >= cluster.LevelRestartPolicy
+	supported := p.st.Supports(cluster.LevelRestartPolicy)
 	for n := range p.st.Nodes() {
-		supported = supported && (!n.Apps || n.FeatureLevel >= cluster.LevelRestartPolicy)
+		supported = supported && (!n.Apps || n.Supports(cluster.LevelRestartPolicy))
 	}
 	if supported && (!wasJob || policy != cluster.RestartNever) {
 		return

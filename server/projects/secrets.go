@@ -48,7 +48,7 @@ func randomText(alphabet string, n int) cluster.Redacted {
 }
 
 // hasRecord reports whether secrets can be stored in the project. Otherwise each app has a copy of those that it uses.
-func (p *pass) hasRecord() bool { return p.st.Settings().FeatureLevel >= cluster.LevelDataOwners }
+func (p *pass) hasRecord() bool { return p.st.Supports(cluster.LevelDataOwners) }
 
 // projectSecret returns a secret of the project's record, or "".
 func (p *pass) projectSecret(name string) (cluster.Redacted, error) {

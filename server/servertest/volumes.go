@@ -43,7 +43,7 @@ func WithTwoNodes(t *testing.T, process string) (h *Host, data *api.VolumeInfo, 
 	h.Await("the other node is up", func() bool {
 		st := h.Server.Store.State()
 		n, err := st.Node(node.ID)
-		return err == nil && n.State == cluster.NodeUp && st.Settings().FeatureLevel >= cluster.LevelRecovery
+		return err == nil && n.State == cluster.NodeUp && st.Supports(cluster.LevelRecovery)
 	})
 	synctest.Wait() // a node is up just before its session accepts calls
 	return h, h.AwaitVolume("data", "is used", InUse), other

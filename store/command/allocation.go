@@ -124,7 +124,7 @@ const everyCrash = 4
 // crashes counts how often a replica has ended by itself, for events. Servers of before
 // cluster.LevelUsers count one more during its backoff, and all have to write the same.
 func crashes(s *cluster.State, o *cluster.Observation) int {
-	if o.State == cluster.AllocationBackoff && s.Settings().FeatureLevel < cluster.LevelUsers {
+	if o.State == cluster.AllocationBackoff && !s.Supports(cluster.LevelUsers) {
 		return o.Restarts + 1
 	}
 	return o.Restarts

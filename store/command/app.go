@@ -304,7 +304,7 @@ func (c RenameApp) checkVolumes(s *cluster.State, app *cluster.App) error {
 				Because("both it and a previous app %s have a volume %s", c.To, v.Name).
 				WithFix("choose another name, or destroy the old volume", "paas volumes destroy %s -a %s", v.Name, c.To)
 		}
-		if n, err := s.Node(v.Node); err == nil && n.FeatureLevel < cluster.LevelRenames {
+		if n, err := s.Node(v.Node); err == nil && !n.Supports(cluster.LevelRenames) {
 			return cluster.Conflict("upgrade", "app %s was not renamed", c.Name).
 				Because("node %s holds its volume %s and runs version %s, which does not support renames", n.Name, v.Name, n.Version).
 				WithHint("upgrade " + n.Name + ", then try again")
@@ -315,7 +315,7 @@ func (c RenameApp) checkVolumes(s *cluster.State, app *cluster.App) error {
 
 // removeAlertRules removes the rules that are only about a destroyed app. The event keeps the query.
 func removeAlertRules(b By, d *cluster.Draft, app cluster.AppName) {
-	if d.State().Settings().FeatureLevel < cluster.LevelRecovery {
+	if !d.State().Supports(cluster.LevelRecovery) {
 		return
 	}
 	for _, r := range d.State().AlertRules() {
@@ -329,7 +329,7 @@ func removeAlertRules(b By, d *cluster.Draft, app cluster.AppName) {
 
 // endAlerts ends the alerts about a free name that an app is about to take, so that it does not inherit them.
 func endAlerts(b By, d *cluster.Draft, name cluster.AppName) {
-	if d.State().Settings().FeatureLevel < cluster.LevelRecovery {
+	if !d.State().Supports(cluster.LevelRecovery) {
 		return
 	}
 	end := ChangeAlerts{By: b}
@@ -363,7 +363,7 @@ func settleLeftovers(b By, d *cluster.Draft, app cluster.App) cluster.App {
 // that data cannot be distinguished from its own.
 func guardLeftovers(b By, d *cluster.Draft, app cluster.AppName) {
 	s := d.State()
-	if s.Settings().FeatureLevel < cluster.LevelRecovery {
+	if !s.Supports(cluster.LevelRecovery) {
 		return
 	}
 	left := slices.ContainsFunc(slices.Collect(s.VolumesOf(app)), s.IsLeftover)

@@ -10,7 +10,7 @@ import (
 // result for a log entry, so it runs when the command is applied.
 func checkOlderServers(s *cluster.State, name cluster.AppName) error {
 	reserved := []cluster.AppName{"api", "dashboard", "git", "paas", "registry", "www"}
-	if s.Settings().FeatureLevel >= cluster.LevelAllAppNames || !slices.Contains(reserved, name) {
+	if s.Supports(cluster.LevelAllAppNames) || !slices.Contains(reserved, name) {
 		return nil
 	}
 	return cluster.Invalid("app_name", "app name %s is not available yet", name).

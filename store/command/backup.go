@@ -14,7 +14,7 @@ type NoteBackup struct{ By }
 
 func (c NoteBackup) apply(d *cluster.Draft) (Outcome, error) {
 	s := *d.State().Settings()
-	misdated := s.FeatureLevel >= cluster.LevelClockCorrection && s.BackedUpAt.Sub(c.At) > cluster.MaxClockLead
+	misdated := s.Supports(cluster.LevelClockCorrection) && s.BackedUpAt.Sub(c.At) > cluster.MaxClockLead
 	if !c.At.After(s.BackedUpAt) && !misdated {
 		return Outcome{}, errUnchanged
 	}
@@ -26,7 +26,7 @@ func (c NoteBackup) apply(d *cluster.Draft) (Outcome, error) {
 }
 
 func putKeyStatus(d *cluster.Draft, status cluster.KeyStatus) {
-	if s := *d.State().Settings(); s.FeatureLevel >= cluster.LevelRedundancy {
+	if s := *d.State().Settings(); s.Supports(cluster.LevelRedundancy) {
 		s.BackupKey = status
 		d.PutSettings(s)
 	}
@@ -79,7 +79,7 @@ func (c SetBucket) apply(d *cluster.Draft) (Outcome, error) {
 func (c SetBucket) formerBuckets(s *cluster.State) []cluster.FormerBucket {
 	was := s.BackupSettings()
 	former := slices.Clone(was.Former)
-	if was.Bucket != nil && s.Settings().FeatureLevel >= cluster.LevelIncrementalBackups {
+	if was.Bucket != nil && s.Supports(cluster.LevelIncrementalBackups) {
 		former = append(former, cluster.FormerBucket{Bucket: *was.Bucket, Secret: was.BucketSecret, Since: c.At})
 	}
 	return withoutBucket(former, cmp.Or(c.Bucket, &cluster.Bucket{}).URL)
@@ -235,7 +235,7 @@ func endArchives(b By, d *cluster.Draft, app cluster.AppName, volume cluster.Vol
 		case a.EndedAt.IsZero():
 			a.EndedAt, a.Scheduled = b.At, false
 			d.PutArchive(a)
-		case a.Inherited != nil && d.State().Settings().FeatureLevel >= cluster.LevelOrigins:
+		case a.Inherited != nil && d.State().Supports(cluster.LevelOrigins):
 			a.Inherited = &cluster.Inheritance{}
 			d.PutArchive(a)
 		}

@@ -111,10 +111,10 @@ func (b By) event(d *cluster.Draft, e cluster.Event) {
 	e.Actor = b.Actor
 	e.Text = oneLine(e.Text)
 	e.Before, e.After, e.Source, e.Request = oneLine(e.Before), oneLine(e.After), oneLine(b.Source), oneLine(b.Request)
-	if d.State().Settings().FeatureLevel < cluster.LevelUsers {
+	if !d.State().Supports(cluster.LevelUsers) {
 		e.Before, e.After, e.Source, e.Request = "", "", "", ""
 	}
-	if e.Args.Reason = oneLine(e.Args.Reason); d.State().Settings().FeatureLevel < cluster.LevelCauses {
+	if e.Args.Reason = oneLine(e.Args.Reason); !d.State().Supports(cluster.LevelCauses) {
 		e.Args = cluster.EventArgs{}
 	}
 	d.Event(b.At, e)

@@ -129,7 +129,7 @@ func checkSecrets(m map[string]cluster.Secret) error {
 // checkKeyLevel refuses the names that servers below LevelProjects refuse. CheckLevel is not enough: an older leader
 // proposes LinkApp with any name, and every server must reach the same result, also when it replays the log.
 func checkKeyLevel(s *cluster.State, m map[string]cluster.Secret) error {
-	if s.Settings().FeatureLevel >= cluster.LevelProjects {
+	if s.Supports(cluster.LevelProjects) {
 		return nil
 	}
 	for _, key := range slices.Sorted(maps.Keys(m)) {

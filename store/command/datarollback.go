@@ -104,7 +104,7 @@ func (c BeginDataRollback) prepare(d *cluster.Draft, r *cluster.DataRollback, p 
 	swap.Replaces = old.ID
 	fill := cluster.VolumeCopy{ID: swapID(r, swap), Kind: cluster.CopyRestore, From: old.Name, Archive: p.Archive, Moment: p.Moment}
 	kept := s.VolumeByID(owner.Name, p.Volume)
-	if kept != nil && kept.Node != old.Node && s.Settings().FeatureLevel >= cluster.LevelOrigins {
+	if kept != nil && kept.Node != old.Node && s.Supports(cluster.LevelOrigins) {
 		swap.Clones, fill.Kind, fill.From, err = true, cluster.CopyClone, kept.Name, checkSwapSource(owner, old, kept)
 	}
 	if err == nil && swap.Fills() {

@@ -111,7 +111,7 @@ func endDeployment(b By, d *cluster.Draft, x cluster.Deployment, state cluster.D
 		x.Failure = failure(state, why)
 	} else {
 		moveBranch(d, &x)
-		if d.State().Settings().FeatureLevel >= cluster.LevelStoredFacts {
+		if d.State().Supports(cluster.LevelStoredFacts) {
 			x.SucceededIndex = d.State().Index()
 		}
 	}
@@ -179,7 +179,7 @@ func settleRelease(b By, d *cluster.Draft, x *cluster.Deployment) {
 		adoptStartSettings(d, &app)
 		recordRejection(s, &app, found.Current)
 		adoptJobs(b, s, &app, found.Current)
-		if change := adoptPolicies(b, d, &app); change != "" && s.Settings().FeatureLevel >= cluster.LevelStoredFacts {
+		if change := adoptPolicies(b, d, &app); change != "" && s.Supports(cluster.LevelStoredFacts) {
 			x.TrafficChange = oneLine(change)
 			d.PutDeployment(*x)
 		}

@@ -24,7 +24,7 @@ func Judge(s *cluster.State, c Command) (Command, error) {
 	if err = cmp.Or(err, c.by().Terms.Check(effects)); err != nil {
 		return nil, err
 	}
-	if effects.OfKind(effect.MovesData) == nil || s.Settings().FeatureLevel < cluster.LevelDataOwners {
+	if effects.OfKind(effect.MovesData) == nil || !s.Supports(cluster.LevelDataOwners) {
 		return c, nil
 	}
 	switch c := c.(type) {

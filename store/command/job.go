@@ -62,7 +62,7 @@ func (c StartRun) apply(d *cluster.Draft) (Outcome, error) {
 // numberTaken reports whether another one-off command has c's number. Older servers ignore those that have ended.
 func (c StartRun) numberTaken(s *cluster.State) bool {
 	runs := slices.Collect(s.RunsOf(c.App))
-	if s.Settings().FeatureLevel < cluster.LevelRunNumbers {
+	if !s.Supports(cluster.LevelRunNumbers) {
 		runs = s.ActiveRuns(c.App, c.Type)
 	}
 	return slices.ContainsFunc(runs, func(a *cluster.Allocation) bool { return a.Type == c.Type && a.Slot == c.Number })
@@ -97,7 +97,7 @@ func takesRun(s *cluster.State, p cluster.Placement) bool {
 		return false
 	}
 	n, err := s.Node(p.Node)
-	if err != nil || !n.Schedulable() || n.FeatureLevel < cluster.LevelDelivery {
+	if err != nil || !n.Schedulable() || !n.Supports(cluster.LevelDelivery) {
 		return false
 	}
 	_, runs := r.ImageFor(n.Arch)
@@ -387,7 +387,7 @@ func (c SetJob) apply(d *cluster.Draft) (Outcome, error) {
 // jobSetBy returns a copy of the job that names its author.
 func (c SetJob) jobSetBy(d *cluster.Draft, actor string) *cluster.ManualJob {
 	job := *c.Job
-	if d.State().Settings().FeatureLevel >= cluster.LevelOrigins {
+	if d.State().Supports(cluster.LevelOrigins) {
 		job.SetBy = actor
 	}
 	return &job

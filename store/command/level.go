@@ -125,10 +125,10 @@ func (c RaiseFeatureLevel) apply(d *cluster.Draft) (Outcome, error) {
 				Because("server %s is at level %d", n.Name, n.FeatureLevel)
 		}
 	}
-	if s.FeatureLevel < cluster.LevelAppIDs && c.Level >= cluster.LevelAppIDs {
+	if !s.Supports(cluster.LevelAppIDs) && c.Level >= cluster.LevelAppIDs {
 		d.AssignAppIDs()
 	}
-	migrates := s.FeatureLevel < cluster.LevelOrigins && c.Level >= cluster.LevelOrigins
+	migrates := !s.Supports(cluster.LevelOrigins) && c.Level >= cluster.LevelOrigins
 	s.FeatureLevel = c.Level
 	if d.PutSettings(s); migrates {
 		assignIssuers(d)

@@ -85,7 +85,7 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 }
 
 func retiresLinks(d *cluster.Draft) bool {
-	return d.State().Settings().FeatureLevel >= cluster.LevelOrigins
+	return d.State().Supports(cluster.LevelOrigins)
 }
 
 func hasLinkReferences(config map[string]cluster.Secret) bool {
@@ -101,7 +101,7 @@ func hasLinkReferences(config map[string]cluster.Secret) bool {
 // change.
 func recordRelink(d *cluster.Draft, id cluster.DeploymentID, before *cluster.App, link cluster.Link) {
 	found, err := d.State().Deployment(id)
-	if err != nil || d.State().Settings().FeatureLevel < cluster.LevelDataOwners {
+	if err != nil || !d.State().Supports(cluster.LevelDataOwners) {
 		return
 	}
 	x := *found
@@ -163,7 +163,7 @@ func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) er
 		return err
 	}
 	for n := range s.Nodes() {
-		if n.Apps && n.FeatureLevel < cluster.LevelLinks {
+		if n.Apps && !n.Supports(cluster.LevelLinks) {
 			return refused.Because("node %s runs version %s, which does not support links", n.Name, n.Version).
 				WithHint("upgrade " + n.Name + ", then try again")
 		}

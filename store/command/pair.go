@@ -37,7 +37,7 @@ func (c SetStandby) apply(d *cluster.Draft) (Outcome, error) {
 	seeded := app.Pair.IsSeeded()
 	app.Pair = app.Pair.Renewed(c.At)
 	app.Pair.Phase, app.Pair.Since, app.Pair.Sync = cluster.PairAlone, c.At, c.Sync
-	app.Pair.Seeded = seeded && d.State().Settings().FeatureLevel >= cluster.LevelRecovery
+	app.Pair.Seeded = seeded && d.State().Supports(cluster.LevelRecovery)
 	d.PutApp(app)
 	kind := map[bool]string{false: "an asynchronous", true: "a synchronous"}[c.Sync]
 	c.event(d, cluster.Event{Action: "standby.set", App: c.App, Text: fmt.Sprintf("%s gets %s standby", c.App, kind)})
@@ -58,7 +58,7 @@ func (c SetStandby) attach(d *cluster.Draft, s cluster.Service) error {
 		if _, err := (CreateVolume{By: c.By, App: c.App, Name: s.StandbyVolume(), Node: c.Node}).apply(d); err != nil {
 			return err
 		}
-	} else if d.State().IsLeftover(left) && d.State().Settings().FeatureLevel >= cluster.LevelRecovery {
+	} else if d.State().IsLeftover(left) && d.State().Supports(cluster.LevelRecovery) {
 		return cluster.Conflict("volume_exists", "cannot add a standby to %s", c.App).
 			Because("a previous database with that name left its data in volume %s", left.Name).
 			WithFix("destroy it first", "paas volumes destroy %s -a %s", left.Name, c.App)
@@ -101,7 +101,7 @@ func (c MovePair) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, pairBusyError(&app)
 	}
 	app.Pair = was.Moved(c.Phase, c.At, c.After)
-	if d.State().Settings().FeatureLevel >= cluster.LevelRecovery {
+	if d.State().Supports(cluster.LevelRecovery) {
 		app.Pair = was.Recorded(*app.Pair)
 	}
 	if c.Failover != nil {

@@ -74,7 +74,7 @@ func checkPublicPort(s *cluster.State, app *cluster.App, p cluster.PublicPort) e
 			WithHint(fmt.Sprintf("use %d:%d", p.Public, db.Port))
 	}
 	for n := range s.Nodes() {
-		if p.UDP && n.Apps && n.FeatureLevel < cluster.LevelRouting {
+		if p.UDP && n.Apps && !n.Supports(cluster.LevelRouting) {
 			return cluster.Conflict("upgrade", "%s yet", refusal).
 				Because("node %s runs version %s, which does not forward UDP", n.Name, n.Version).WithFix("upgrade it", "paas cluster upgrade")
 		}

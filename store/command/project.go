@@ -322,7 +322,7 @@ func restoredMounts(s *cluster.State, r *cluster.Release) (*cluster.MountSet, er
 func keptJobs(s *cluster.State, r *cluster.Release) map[cluster.ProcessType]bool {
 	jobs := map[cluster.ProcessType]bool{}
 	current, err := s.Release(r.App, s.LookupApp(r.App).Current)
-	if err == nil && r.Version < current.Version && s.Settings().FeatureLevel >= cluster.LevelOrigins {
+	if err == nil && r.Version < current.Version && s.Supports(cluster.LevelOrigins) {
 		for t, p := range current.Processes { // each type once: order does not matter
 			jobs[t] = p.ManualJob() != nil
 		}

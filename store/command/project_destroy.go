@@ -72,7 +72,7 @@ func destroyProject(b By, d *cluster.Draft, name cluster.ProjectName) {
 		destroyApp(b, d, app.Name)
 	}
 	p, _ := d.State().Project(name)
-	if d.State().Settings().FeatureLevel >= cluster.LevelOrigins {
+	if d.State().Supports(cluster.LevelOrigins) {
 		p.SetConfigAside()
 	}
 	d.PutProject(cluster.Project{Name: name, Secrets: p.Secrets, Former: p.Former, Doomed: p.Doomed, Config: p.Config, Revision: p.Revision,

@@ -5,7 +5,7 @@ import "paas/cluster"
 // putProject creates the project's record if it has none, and stores the secrets. It reports whether it wrote anything.
 func (c JoinProject) putProject(d *cluster.Draft, app *cluster.App) bool {
 	p, exists := d.State().Project(c.Member.Name)
-	if exists && len(c.Secrets) == 0 || d.State().Settings().FeatureLevel < cluster.LevelDataOwners {
+	if exists && len(c.Secrets) == 0 || !d.State().Supports(cluster.LevelDataOwners) {
 		return false
 	}
 	for name, value := range c.Secrets { // each name once: order does not matter
@@ -18,7 +18,7 @@ func (c JoinProject) putProject(d *cluster.Draft, app *cluster.App) bool {
 // leaveProject makes the project of an app that is being destroyed outlive the app's data. The project also takes the
 // secrets that an older version has stored in the app.
 func leaveProject(d *cluster.Draft, app *cluster.App) {
-	if app.Project == nil || d.State().Settings().FeatureLevel < cluster.LevelDataOwners {
+	if app.Project == nil || !d.State().Supports(cluster.LevelDataOwners) {
 		return
 	}
 	if d.State().Temporary(app) {

@@ -44,7 +44,7 @@ func checkLoginApp(d *cluster.Draft, name cluster.AppName) error {
 	switch s := d.State(); {
 	case name == "":
 		return nil
-	case s.LookupApp(name) == nil && s.Settings().FeatureLevel >= cluster.LevelEarlyLogins:
+	case s.LookupApp(name) == nil && s.Supports(cluster.LevelEarlyLogins):
 		return name.Validate()
 	}
 	_, err := liveApp(d, name)
@@ -53,7 +53,7 @@ func checkLoginApp(d *cluster.Draft, name cluster.AppName) error {
 
 // LoginScope returns the app whose roles apply to its registry logins. Until it exists, only cluster-wide roles do.
 func LoginScope(s *cluster.State, app cluster.AppName) cluster.AppName {
-	if s.LookupApp(app) == nil && s.Settings().FeatureLevel >= cluster.LevelEarlyLogins {
+	if s.LookupApp(app) == nil && s.Supports(cluster.LevelEarlyLogins) {
 		return ""
 	}
 	return app

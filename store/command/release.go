@@ -204,7 +204,7 @@ func (c CreateRelease) setDefaults(s *cluster.State, app *cluster.App) {
 			app.Config[key] = value
 		}
 	}
-	if s.Settings().FeatureLevel >= cluster.LevelInheritPatterns {
+	if s.Supports(cluster.LevelInheritPatterns) {
 		app.Generated = s.GeneratedKeys(app)
 	}
 }

@@ -83,7 +83,7 @@ func (c MoveRefs) audit(d *cluster.Draft, moves []cluster.RefMove) {
 		}
 	}
 	c.auditDeletions(d, deleted)
-	if len(moved) > 0 && d.State().Settings().FeatureLevel >= cluster.LevelUsers { // older servers write no event
+	if len(moved) > 0 && d.State().Supports(cluster.LevelUsers) { // older servers write no event
 		text := list(moved[:min(maxMovesTold, len(moved))])
 		if more := len(moved) - maxMovesTold; more > 0 {
 			text += fmt.Sprintf(", and %d more", more)
@@ -94,7 +94,7 @@ func (c MoveRefs) audit(d *cluster.Draft, moves []cluster.RefMove) {
 
 // auditDeletions records the full hashes of deleted refs, which users need to restore them.
 func (c MoveRefs) auditDeletions(d *cluster.Draft, deleted []cluster.RefMove) {
-	if d.State().Settings().FeatureLevel < cluster.LevelRetention { // older servers write no such event
+	if !d.State().Supports(cluster.LevelRetention) { // older servers write no such event
 		return
 	}
 	if c.Actor == "paas" { // it deletes only refs whose objects are lost, and reports them as git.lost

@@ -70,7 +70,7 @@ func firstReleaseFailed(s *cluster.State, app *cluster.App) (failed bool) {
 	for x := range s.Deployments(app.Name) {
 		failed = x.Release == app.Latest && x.State == cluster.DeploymentFailed
 	}
-	return failed && app.Current == 0 && app.Project == nil && s.Settings().FeatureLevel >= cluster.LevelBuildSettings
+	return failed && app.Current == 0 && app.Project == nil && s.Supports(cluster.LevelBuildSettings)
 }
 
 // AdoptPort gives the web process of an app's first deployment the port on which it listens, and replaces its replicas.

@@ -64,7 +64,7 @@ func (c SetReviews) inheritsByPattern() bool {
 
 func (c SetReviews) check(s *cluster.State, settings cluster.ReviewSettings) error {
 	// A pattern that an older version has refused stays refused in its log.
-	if s.Settings().FeatureLevel < cluster.LevelInheritPatterns && c.inheritsByPattern() {
+	if !s.Supports(cluster.LevelInheritPatterns) && c.inheritsByPattern() {
 		return cluster.Invalid("config_key", "the cluster is too old for patterns in --inherit")
 	}
 	if c.Project == "" {

@@ -275,7 +275,7 @@ func skipTrial(d *cluster.Draft, id cluster.DeploymentID) {
 // recordRejection updates what an app was rolled back from, once its current release has replaced previous.
 func recordRejection(s *cluster.State, app *cluster.App, previous cluster.ReleaseVersion) {
 	was, _ := s.Release(app.Name, previous)
-	if now, err := s.Release(app.Name, app.Current); err == nil && was != nil && s.Settings().FeatureLevel >= cluster.LevelOrigins {
+	if now, err := s.Release(app.Name, app.Current); err == nil && was != nil && s.Supports(cluster.LevelOrigins) {
 		app.Rejections, app.Reverted = app.RejectionsAfter(was, now), revertedAfter(s, app, was, now)
 	}
 }

@@ -262,7 +262,7 @@ func (c MoveUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 	serves := was.Serves != c.Switch
 	app.Upgrade = &cluster.Upgrade{Other: other.Name, Serves: serves, Phase: c.To, Since: c.At}
 	other.Upgrade = &cluster.Upgrade{Other: app.Name, Serves: !serves, Phase: c.To, Since: c.At}
-	if c.To == cluster.UpgradeEnding && d.State().Settings().FeatureLevel >= cluster.LevelOrigins {
+	if c.To == cluster.UpgradeEnding && d.State().Supports(cluster.LevelOrigins) {
 		if serves {
 			succeed(d.State(), &app, &other)
 		} else {

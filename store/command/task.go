@@ -49,7 +49,7 @@ func (c StartTask) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	limit := formerMaxRunningTasks
-	if s.Settings().FeatureLevel >= cluster.LevelTaskResults {
+	if s.Supports(cluster.LevelTaskResults) {
 		given := cmp.Or(c.Details, &cluster.TaskDetails{})
 		t.Details = &cluster.TaskDetails{Title: oneLine(given.Title), Locks: given.Locks, Uploads: given.Uploads}
 		limit = maxRunningTasks

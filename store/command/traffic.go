@@ -66,7 +66,7 @@ func (c SetTraffic) ownRules(s *cluster.State, app *cluster.App, was, now cluste
 	switch {
 	case app.OwnTraffic == nil:
 		return nil
-	case s.Settings().FeatureLevel < cluster.LevelOrigins:
+	case !s.Supports(cluster.LevelOrigins):
 		return new(app.OwnTraffic.With(was, now))
 	case c.Claim != nil: // as if the named rules were new
 		if was.SignIn = was.SignIn && !c.Claim.SignIn; len(c.Claim.Allow) > 0 {
@@ -93,7 +93,7 @@ func adoptTraffic(b By, d *cluster.Draft, r *cluster.Release, app *cluster.App) 
 	s, file := d.State(), r.Processes[cluster.ProcessWeb].Traffic
 	was, own := *cmp.Or(app.Traffic, &cluster.TrafficRules{}), s.CommandTraffic(s.LookupApp(app.Name))
 	now := own.WithFile(file)
-	if file != nil && s.Settings().FeatureLevel < cluster.LevelOrigins { // older servers replace all rules
+	if file != nil && !s.Supports(cluster.LevelOrigins) { // older servers replace all rules
 		now, own.SignIn, own.Except = *file, false, nil
 	}
 	if own.User, own.PasswordHash, app.OwnTraffic = "", "", &own; file == nil {
@@ -116,7 +116,7 @@ func adoptTraffic(b By, d *cluster.Draft, r *cluster.Release, app *cluster.App) 
 
 // describeFileRules returns the words with which an event names the file that a release has its traffic rules from.
 func describeFileRules(d *cluster.Draft, r *cluster.Release) string {
-	compose := r.Declaration != nil && d.State().Settings().FeatureLevel >= cluster.LevelOrigins // older servers name paas.toml
+	compose := r.Declaration != nil && d.State().Supports(cluster.LevelOrigins) // older servers name paas.toml
 	switch stated := r.Processes[cluster.ProcessWeb].Traffic != nil; {
 	case stated && compose:
 		return "rules of the Compose file"

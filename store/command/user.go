@@ -170,7 +170,7 @@ func (c RemoveUser) apply(d *cluster.Draft) (Outcome, error) {
 // checkOwnerRemains returns an error if a change removes the cluster's last owner. It applies only from
 // cluster.LevelUsers on, because all servers must get the same result.
 func checkOwnerRemains(b By, before *cluster.State, d *cluster.Draft) error {
-	if before.Settings().FeatureLevel < cluster.LevelUsers || !before.Owned(b.At) || d.State().Owned(b.At) {
+	if !before.Supports(cluster.LevelUsers) || !before.Owned(b.At) || d.State().Owned(b.At) {
 		return nil
 	}
 	return cluster.Conflict("last_owner", "nothing was changed").Because("the cluster must have at least one owner").

@@ -133,7 +133,7 @@ func (c AttachVolume) check(s *cluster.State, app *cluster.App, v *cluster.Volum
 
 // checkPath refuses a path that is in use. Older servers also refuse nested volumes and those in system directories.
 func (c AttachVolume) checkPath(s *cluster.State, app cluster.AppName) error {
-	old := s.Settings().FeatureLevel < cluster.LevelProjects
+	old := !s.Supports(cluster.LevelProjects)
 	if old && cluster.InSystemPath(c.Path) {
 		return cluster.Invalid("path", "path %q is not valid", c.Path).
 			Because("it is in a system directory, which not all servers support").WithHint("upgrade all servers, then try again")
@@ -171,7 +171,7 @@ func (c AttachVolume) checkSharing(s *cluster.State, app *cluster.App, v *cluste
 		}
 	}
 	for n := range s.Nodes() {
-		if n.Apps && (v.Node == "" || v.Node == n.ID) && n.FeatureLevel < cluster.LevelSharedVolumes {
+		if n.Apps && (v.Node == "" || v.Node == n.ID) && !n.Supports(cluster.LevelSharedVolumes) {
 			return c.refusal().Because("node %s runs version %s, which cannot share volumes", n.Name, n.Version).
 				WithHint("upgrade " + n.Name + ", then try again")
 		}

@@ -185,7 +185,7 @@ func (c BeginCopy) apply(d *cluster.Draft) (Outcome, error) {
 }
 
 func (c BeginCopy) recordStart(d *cluster.Draft) {
-	if v := d.State().CopyTarget(c.Copy.ID); d.State().Settings().FeatureLevel >= cluster.LevelTasks {
+	if v := d.State().CopyTarget(c.Copy.ID); d.State().Supports(cluster.LevelTasks) {
 		c.event(d, cluster.Event{Action: "copy.started", App: v.App, Target: string(v.Name), Text: v.Operation() + " started"})
 	}
 }
@@ -281,7 +281,7 @@ func (c FinishCopy) apply(d *cluster.Draft) (Outcome, error) {
 	if v.ID != c.Volume || v.Copy.Phase != cluster.CopyWriting {
 		return Outcome{}, volumeChanged(v.App, c.Volume)
 	}
-	if v.Copy.Replaces() != "" && d.State().Settings().FeatureLevel >= cluster.LevelTasks {
+	if v.Copy.Replaces() != "" && d.State().Supports(cluster.LevelTasks) {
 		recordCopyFinished(c.By, d, v, "")
 	}
 	if v.Copy.IsLiveMove() {

@@ -229,7 +229,7 @@ func (c AcceptVolumeLoss) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	c.event(d, cluster.Event{Action: "volume.lost", App: c.App, Target: string(v.Name),
 		Text: fmt.Sprintf("the loss of volume %s (%s) was accepted; it starts empty", v.Name, lost.ID)})
-	if archive != nil && (archive.Scheduled || !archive.Undecided && s.Settings().FeatureLevel >= cluster.LevelBackupDefaults) {
+	if archive != nil && (archive.Scheduled || !archive.Undecided && s.Supports(cluster.LevelBackupDefaults)) {
 		return KeepArchive{By: c.By, ID: c.Archive, App: c.App, Volume: v.Name, Scheduled: archive.Scheduled}.apply(d)
 	}
 	return Outcome{}, nil

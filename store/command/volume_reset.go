@@ -10,7 +10,7 @@ import (
 func noteReset(d *cluster.Draft, e *cluster.Event) {
 	s := d.State()
 	found := s.LookupApp(e.App)
-	if !e.ResetsVolume() || found == nil || s.Settings().FeatureLevel < cluster.LevelStoredFacts {
+	if !e.ResetsVolume() || found == nil || !s.Supports(cluster.LevelStoredFacts) {
 		return
 	}
 	app := *found

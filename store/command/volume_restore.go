@@ -101,7 +101,7 @@ func finishInPlace(b By, d *cluster.Draft, v *cluster.Volume) error {
 		ended, next := *found, *found
 		ended.EndedAt, ended.Scheduled, ended.Replaced = b.At, false, true
 		next.ID, next.CreatedAt, next.Rehearsal, next.VerifiedAt = archiveIDOf(v.Copy), b.At, nil, time.Time{}
-		if next.Origin = originOf(d.State(), v); d.State().Settings().FeatureLevel >= cluster.LevelOrigins {
+		if next.Origin = originOf(d.State(), v); d.State().Supports(cluster.LevelOrigins) {
 			ended.KeptIn = old.ID
 			// No backup has imported data yet. As after any other write, the latest one is the best until the next.
 			next.Origin = cmp.Or(next.Origin, &cluster.BackupPoint{Archive: found.ID})
@@ -153,7 +153,7 @@ func inheritSchedule(b By, d *cluster.Draft, v *cluster.Volume) {
 		return
 	}
 	original := s.ArchiveOf(v.App, v.Copy.From)
-	if v.Copy.Kind == cluster.CopyRestore && original != nil && original.Scheduled && s.Settings().FeatureLevel >= cluster.LevelDataOwners {
+	if v.Copy.Kind == cluster.CopyRestore && original != nil && original.Scheduled && s.Supports(cluster.LevelDataOwners) {
 		// It cannot fail for an app that has an archive already.
 		_ = applyNested(d, KeepArchive{By: b, ID: archiveIDOf(v.Copy), App: v.App, Volume: v.Name, Scheduled: true})
 	}

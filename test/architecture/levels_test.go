@@ -65,3 +65,19 @@ func TestCommandsHaveTheirLevelsInOneTable(t *testing.T) {
 		}
 	}
 }
+
+func TestFeaturesAreCheckedWithSupports(t *testing.T) {
+	for _, s := range code(t) {
+		if s.top == "cli" || testSupport.MatchString(s.path) { // a client knows only the number
+			continue
+		}
+		ast.Inspect(s.file, func(n ast.Node) bool {
+			if e, ok := n.(*ast.BinaryExpr); ok && strings.HasSuffix(types.ExprString(e.X), ".FeatureLevel") {
+				if name := types.ExprString(e.Y); levelConstant.MatchString(name[strings.LastIndex(name, ".")+1:]) {
+					t.Errorf("%s: call Supports", s.at(n))
+				}
+			}
+			return true
+		})
+	}
+}

@@ -22,7 +22,7 @@ const (
 
 // WithFlags returns the settings of a new cluster with the flags of its first server.
 func WithFlags(p *control.Plane, s cluster.Settings) (_ cluster.Settings, err error) {
-	if s.FeatureLevel >= cluster.LevelSettings {
+	if s.Supports(cluster.LevelSettings) {
 		s.Values, err = seal(p.Sealer, p.Self, setting.Seed(p.Store.State(), nil, p.Self, p.Flags()))
 	}
 	return s, err
@@ -35,7 +35,7 @@ func (m *Manager) seedFlags(ctx context.Context) error {
 	}
 	m.warnOverridden()
 	due := func(st *cluster.State) (bool, error) {
-		return st.Settings().FeatureLevel >= cluster.LevelSettings &&
+		return st.Supports(cluster.LevelSettings) &&
 			len(setting.Seed(st, m.StoredSettings(st), m.Self, m.Flags())) > 0, nil
 	}
 	for range wait.Attempts(ctx) { // also after a success, because a follower needs time to see the result

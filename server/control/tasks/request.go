@@ -39,7 +39,7 @@ func (m *Manager) Perform(ctx context.Context, s control.Step, uploads api.Uploa
 	if err != nil {
 		return nil, err
 	}
-	if m.Store.State().Settings().FeatureLevel < cluster.LevelTaskResults {
+	if !m.Store.State().Supports(cluster.LevelTaskResults) {
 		return m.operations[s.Name()].Run(ctx, m.attempt("", s, s.App, report))
 	}
 	if admitted.decided.Swap(true) {

@@ -82,7 +82,7 @@ func (m *Manager) start(ctx context.Context, id cluster.TaskID, d *data) (err er
 	if c.Data, err = m.seal(id, d); err != nil {
 		return err
 	}
-	if st := m.Store.State(); st.Settings().FeatureLevel >= cluster.LevelTaskResults {
+	if st := m.Store.State(); st.Supports(cluster.LevelTaskResults) {
 		c.Details = &cluster.TaskDetails{}
 		var titles []string
 		for i, s := range d.Inputs {

@@ -70,7 +70,7 @@ func (s *Service) list(ctx context.Context, st *cluster.State) []located {
 	ctx, cancel := context.WithTimeout(ctx, listTime)
 	defer cancel()
 	nodes := slices.DeleteFunc(slices.Collect(st.Nodes()), func(n *cluster.Node) bool {
-		return !n.Apps || n.State == cluster.NodeDown || n.FeatureLevel < mesh.LevelAdoption
+		return !n.Apps || n.State == cluster.NodeDown || !n.Supports(mesh.LevelAdoption)
 	})
 	found := make([][]located, len(nodes))
 	var g errgroup.Group

@@ -112,7 +112,7 @@ func (m *Manager) keeperFor(ctx context.Context, app cluster.AppName, volume clu
 			WithFix("attach it first", "paas volumes attach %s /data", volume)
 	}
 	if action == api.BackUpOn || action == api.BackUpOff || action == api.BackUpNow && m.Store.State().ArchiveOf(app, volume) == nil {
-		undecided := action == api.BackUpNow && m.Store.State().Settings().FeatureLevel >= cluster.LevelBackupDefaults
+		undecided := action == api.BackUpNow && m.Store.State().Supports(cluster.LevelBackupDefaults)
 		if _, err := m.Store.Propose(ctx, command.KeepArchive{By: m.By(ctx), ID: cluster.ArchiveID(identity.NewID()),
 			App: app, Volume: volume, Scheduled: action == api.BackUpOn, Default: undecided}); err != nil {
 			return nil, err

@@ -18,7 +18,7 @@ type cacheShare struct {
 // all servers.
 func (m *Manager) cacheBytes() int64 {
 	settings := m.Store.State().Settings()
-	if settings.FeatureLevel < cluster.LevelIncrementalBackups { // an older leader would download everything again
+	if !settings.Supports(cluster.LevelIncrementalBackups) { // an older leader would download everything again
 		return archive.Unlimited
 	}
 	limit := setting.BackupCacheBytes(settings)

@@ -147,7 +147,7 @@ func (k *archiveKeeper) writeVolume(ctx context.Context, w io.Writer, meter *api
 		return err
 	}
 	chunks, chunked := w.(*chunk.Writer)
-	if n, err := st.Node(v.Node); !chunked || !v.Written || err != nil || n.FeatureLevel < cluster.LevelIncrementalBackups {
+	if n, err := st.Node(v.Node); !chunked || !v.Written || err != nil || !n.Supports(cluster.LevelIncrementalBackups) {
 		return k.nodes.ReadVolume(ctx, v, io.MultiWriter(w, meter))
 	}
 	increment := chunks.Increment(ctx)

@@ -178,7 +178,7 @@ func (s linkService) decideUnlink(ctx context.Context, to cluster.AppName) deplo
 	return func(st *cluster.State, app *cluster.App) (command.Command, error) {
 		change := command.UnlinkApp{By: s.By(ctx), App: app.Name, To: to}
 		refs, err := datarefs.NewResolver(s.Plane, st, app)
-		if err != nil || st.Settings().FeatureLevel < cluster.LevelOrigins {
+		if err != nil || !st.Supports(cluster.LevelOrigins) {
 			return change, err
 		}
 		links, err := refs.Links()

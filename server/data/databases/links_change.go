@@ -62,7 +62,7 @@ func (c *linkChange) command(by command.By) (command.Command, error) {
 	for _, key := range append(c.link.Variables(), c.was.Variable) {
 		delete(sealed, key)
 	}
-	if len(sealed) > 0 && c.st.Settings().FeatureLevel >= cluster.LevelOrigins {
+	if len(sealed) > 0 && c.st.Supports(cluster.LevelOrigins) {
 		change.Followers = sealed
 	} else if unchanged {
 		return nil, nil

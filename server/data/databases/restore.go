@@ -50,7 +50,7 @@ func (s *Manager) restore(ctx context.Context, r *control.Report, in api.CreateS
 	if in.Node, err = s.nodeForRestore(ctx, in, backup); err != nil {
 		return nil, err
 	}
-	if s.Store.State().Settings().FeatureLevel >= cluster.LevelRecovery {
+	if s.Store.State().Supports(cluster.LevelRecovery) {
 		return s.beginRestore(ctx, r, in, backup)
 	}
 	// Older servers cannot store a copy, so the request does the work, and undoInterrupted cleans up after it.

@@ -155,7 +155,7 @@ func renewedValues(c *control.Plane, st *cluster.State, app *cluster.App, databa
 				v.New = app.Config[key]
 			}
 			hasPassword := slices.ContainsFunc(value.Parts(), func(to cluster.LinkPart) bool { return to.Part.Includes(cluster.PartPassword) })
-			if !hasPassword && st.Settings().FeatureLevel >= cluster.LevelOrigins {
+			if !hasPassword && st.Supports(cluster.LevelOrigins) {
 				v.Release = release.Version
 			}
 			if v.Release != 0 || !seen[string(v.Old.Box)] {

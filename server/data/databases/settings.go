@@ -64,7 +64,7 @@ func (m memberSettings) equal(o memberSettings) bool {
 // locksSettings reports whether the databases of a recipe refuse the changes of clients. That waits until no server is left
 // whose failovers make such changes.
 func locksSettings(st *cluster.State, recipe *services.Recipe) bool {
-	return recipe.Has(services.LockSettings) && st.Settings().FeatureLevel >= cluster.LevelDatabaseSettings
+	return recipe.Has(services.LockSettings) && st.Supports(cluster.LevelDatabaseSettings)
 }
 
 // applySettings gives the members of a service the stored settings that need no restart, and makes them refuse the changes

@@ -86,7 +86,7 @@ func brokenApps(st *cluster.State) (all []metric.SampleSet) {
 func (m *Manager) Mark(ctx context.Context, name cluster.AppName) []cluster.DataPoint {
 	st := m.Store.State()
 	app := st.LookupApp(name)
-	if app == nil || app.Current == 0 || st.Temporary(app) || st.Settings().FeatureLevel < cluster.LevelDataRollbacks {
+	if app == nil || app.Current == 0 || st.Temporary(app) || !st.Supports(cluster.LevelDataRollbacks) {
 		return nil
 	}
 	var all []*cluster.App

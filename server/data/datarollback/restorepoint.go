@@ -21,7 +21,7 @@ const backupTime = 15 * time.Minute
 const imageBackupTime = 3 * time.Minute
 
 func recordsPoints(st *cluster.State, app *cluster.App) bool {
-	return !st.Temporary(app) && st.Settings().FeatureLevel >= cluster.LevelOrigins
+	return !st.Temporary(app) && st.Supports(cluster.LevelOrigins)
 }
 
 // RestorePoint returns the present points of an app's databases, and those of the volumes in saved that were backed up

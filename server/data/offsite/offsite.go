@@ -41,7 +41,7 @@ func Loop(p *control.Plane) control.Loop {
 // unscheduled returns the volumes whose backups are to be turned on. Databases get theirs when they are created.
 // An existing directory may be a whole share, so only a user turns its backups on.
 func unscheduled(st *cluster.State) (all []*cluster.Volume) {
-	if !HasBucket(st) || st.Settings().FeatureLevel < cluster.LevelBackupDefaults {
+	if !HasBucket(st) || !st.Supports(cluster.LevelBackupDefaults) {
 		return nil
 	}
 	type name struct {

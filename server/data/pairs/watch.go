@@ -155,7 +155,7 @@ func (w *Watcher) decide(ctx context.Context) error {
 	if step := v.Next(); step.Phase != "" {
 		return w.Move(ctx, by, app.Pair, step)
 	}
-	if st.Settings().FeatureLevel < cluster.LevelRecovery {
+	if !st.Supports(cluster.LevelRecovery) {
 		return nil
 	}
 	var err error
@@ -176,7 +176,7 @@ func (w *Watcher) Move(ctx context.Context, by command.By, from *cluster.Pair, s
 		_ = w.cfg.Flush(limited) // without it the pause is only longer
 	}
 	move := command.MovePair{By: by, App: w.name, Version: from.Version, Phase: step.Phase, Why: step.Why}
-	if w.cfg.Store.State().Settings().FeatureLevel >= cluster.LevelRecovery {
+	if w.cfg.Store.State().Supports(cluster.LevelRecovery) {
 		move.After, move.Failover = step.After, step.Failover
 	}
 	_, err := w.cfg.Store.Propose(ctx, move)

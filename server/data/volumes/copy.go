@@ -30,7 +30,7 @@ func (m *Manager) copyVolume(
 			return nil
 		})
 	}
-	if st.Settings().FeatureLevel >= cluster.LevelRecovery {
+	if st.Supports(cluster.LevelRecovery) {
 		return m.FollowCopy(ctx, r, begin, func() {})
 	}
 	return m.RunReported(ctx, app, send, "nothing was copied", func(r *control.Report) (string, error) {

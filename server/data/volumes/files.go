@@ -61,7 +61,7 @@ func notBeingReplaced(st *cluster.State, v *cluster.Volume, refusal string) erro
 
 // nodeHasFiles returns an error unless a node can carry out a mesh.FilesRequest.
 func (s volumeFiles) nodeHasFiles(st *cluster.State, id cluster.NodeID, refusal string) error {
-	if n, err := st.Node(id); err == nil && n.FeatureLevel < mesh.LevelVolumeFiles {
+	if n, err := st.Node(id); err == nil && !n.Supports(mesh.LevelVolumeFiles) {
 		return cluster.Conflict("volume_node", "%s", refusal).Because("node %s runs version %s, which is too old for this", n.Name, n.Version).
 			WithHint("upgrade " + n.Name + ", then try again")
 	}

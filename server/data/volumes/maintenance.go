@@ -17,7 +17,7 @@ func (m *Manager) keepVolumes(ctx context.Context) error {
 	began := time.Now()
 	m.Repeat(ctx, time.Second, "", "failed to update volume records", func(ctx context.Context) (err error) {
 		st := m.Store.State()
-		if st.Settings().FeatureLevel < cluster.LevelRecovery {
+		if !st.Supports(cluster.LevelRecovery) {
 			return nil
 		}
 		for _, r := range m.reports.Holdings(st).Reattachments(st) {

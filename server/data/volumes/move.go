@@ -18,7 +18,7 @@ import (
 // planMove adds all volumes that move with source to begin, and checks them.
 func (m *Manager) planMove(ctx context.Context, st *cluster.State, begin *command.BeginCopy, source *cluster.Volume) error {
 	all := st.VolumesToMove(source, begin.Node)
-	if len(all) > 1 || st.Settings().FeatureLevel >= cluster.LevelLiveMoves {
+	if len(all) > 1 || st.Supports(cluster.LevelLiveMoves) {
 		begin.Copy.Volumes = cluster.VolumeNames(all)
 	}
 	if err := cmp.Or(m.Authorize(*begin), command.CheckLevel(st, *begin)); err != nil {
@@ -113,7 +113,7 @@ func (m *Manager) transferAll(ctx context.Context, r *control.Report, first *clu
 func canPrecopy(st *cluster.State, nodes ...cluster.NodeID) bool {
 	return !slices.ContainsFunc(nodes, func(id cluster.NodeID) bool {
 		n, err := st.Node(id)
-		return err != nil || n.FeatureLevel < cluster.LevelLiveMoves
+		return err != nil || !n.Supports(cluster.LevelLiveMoves)
 	})
 }
 

@@ -18,7 +18,7 @@ import (
 
 // recordOffers stores the offers that nodes have reported, so that plans and commands can check them.
 func (m *Manager) recordOffers(ctx context.Context, st *cluster.State) (failed error) {
-	if st.Settings().FeatureLevel < cluster.LevelOffers {
+	if !st.Supports(cluster.LevelOffers) {
 		return nil
 	}
 	for n := range st.Nodes() {

@@ -103,9 +103,9 @@ func dataStateOf(st *cluster.State, v *cluster.Volume, held scheduler.Holdings, 
 			i := ref.Find(held[n.ID])
 			has := i >= 0 && !held[n.ID][i].Content.Lacks(ref.Mount)
 			switch {
-			case c.Node == n.ID && (has || n.FeatureLevel < cluster.LevelRecovery): // an older agent reports nothing
+			case c.Node == n.ID && (has || !n.Supports(cluster.LevelRecovery)): // an older agent reports nothing
 				return dataIntact
-			case has || !reported && n.FeatureLevel >= cluster.LevelRecovery:
+			case has || !reported && n.Supports(cluster.LevelRecovery):
 				found = dataUnknown
 			}
 		}

@@ -14,7 +14,7 @@ import (
 // have backups. It deletes nothing: data that turns up later is an orphan. The leader's term began at began.
 func (m *Manager) renewTemporary(ctx context.Context, st *cluster.State, began time.Time) (err error) {
 	settings := st.BackupSettings()
-	if settings == nil || settings.RestoredAt.IsZero() || st.Settings().FeatureLevel < cluster.LevelOrigins {
+	if settings == nil || settings.RestoredAt.IsZero() || !st.Supports(cluster.LevelOrigins) {
 		return nil
 	}
 	for v := range st.Volumes() {

@@ -97,7 +97,7 @@ func (p *Pool) architectures(st *cluster.State, job Job) []string {
 		}
 	}
 	switch {
-	case len(wanted) == 0 || st.Settings().FeatureLevel < cluster.LevelBuildNodes:
+	case len(wanted) == 0 || !st.Supports(cluster.LevelBuildNodes):
 		return []string{""}
 	case len(archs) == 0:
 		return wanted[:1]

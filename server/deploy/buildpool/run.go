@@ -181,7 +181,7 @@ func (p *Pool) healthy(n *cluster.Node) bool {
 // record names the node of r in its output and in the state. A single node needs neither.
 func (r *run) record(ctx context.Context, node cluster.NodeID) error {
 	st := r.Store.State()
-	if st.NodeCount() < 2 || st.Settings().FeatureLevel < cluster.LevelBuildNodes {
+	if st.NodeCount() < 2 || !st.Supports(cluster.LevelBuildNodes) {
 		return nil
 	}
 	name := control.NodeName(st, node)

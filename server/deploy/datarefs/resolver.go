@@ -216,7 +216,7 @@ func (r *Resolver) Seal(values Values) (map[string]cluster.Secret, error) {
 // Mark returns s with the references of v, which must have the text of s. Below cluster.LevelOrigins it stores none, and
 // they are converted from the text each time.
 func (r *Resolver) Mark(s cluster.Secret, v Value) cluster.Secret {
-	if r.st.Settings().FeatureLevel >= cluster.LevelOrigins {
+	if r.st.Supports(cluster.LevelOrigins) {
 		s.Links = v.references()
 	}
 	return s

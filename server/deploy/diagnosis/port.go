@@ -19,7 +19,7 @@ func isAuxiliary(port int) bool {
 // it may open a port for metrics long before its main one.
 func PortToAdopt(st *cluster.State, app *cluster.App) (port int) {
 	x := st.ActiveDeployment(app.Name)
-	if app.Current != 0 || x == nil || app.Service != nil || app.Child != nil || st.Settings().FeatureLevel < cluster.LevelBuildSettings {
+	if app.Current != 0 || x == nil || app.Service != nil || app.Child != nil || !st.Supports(cluster.LevelBuildSettings) {
 		return 0
 	}
 	r, err := st.Release(app.Name, x.Release)

@@ -90,7 +90,7 @@ func (p Pipeline) addDatabaseVariables(r *control.Report, app *cluster.App, a *r
 	maps.Copy(config, a.Defaults)
 	groups = slices.DeleteFunc(groups, func(g dbenv.Group) bool { return len(dbenv.Own(g, config)) > 0 })
 	_, chosen := config[dbenv.Setting]
-	if chosen || len(groups) == 0 || app.Project != nil || p.Store.State().Settings().FeatureLevel < cluster.LevelOrigins {
+	if chosen || len(groups) == 0 || app.Project != nil || !p.Store.State().Supports(cluster.LevelOrigins) {
 		return nil
 	}
 	var names, patterns []string

@@ -16,7 +16,7 @@ func addJDBCDefault(st *cluster.State, r *control.Report, app *cluster.App, made
 	_, inManifest := made.Env[jdbc.Source]
 	_, connects := app.Config[jdbc.DefaultSource]
 	if made.Method != string(detect.MethodJava) || chosen || inManifest || connects && app.Current != 0 ||
-		st.Settings().FeatureLevel < cluster.LevelDatabaseOptions {
+		!st.Supports(cluster.LevelDatabaseOptions) {
 		return
 	}
 	made.Env = cluster.CloneConfig(made.Env)

@@ -21,20 +21,20 @@ func embeddedValues(config map[string]cluster.Redacted, args []string, bundled b
 
 // originOf returns the record from which resultOf restores made. It is nil if the release cannot have one.
 func (p Pipeline) originOf(app *cluster.App, made *builder.Result, embedded map[string]cluster.Redacted) (*cluster.Origin, error) {
-	if app.Child != nil || p.Store.State().Settings().FeatureLevel < cluster.LevelDelivery {
+	if app.Child != nil || !p.Store.State().Supports(cluster.LevelDelivery) {
 		return nil, nil
 	}
 	o := &cluster.Origin{Method: made.Method, Processes: maps.Clone(made.Processes), Declared: made.Declared,
 		Formation: made.Formation, Canary: made.Canary, Volumes: made.Volumes, Generated: made.Generated,
 		Required: made.Required, Args: made.Args, Bundled: made.Bundled}
-	if p.Store.State().Settings().FeatureLevel < cluster.LevelBuildSettings { // older servers reject the port
+	if !p.Store.State().Supports(cluster.LevelBuildSettings) { // older servers reject the port
 		o.Declared = maps.Clone(o.Declared)
 		for t, m := range o.Declared {
 			m.Port = 0
 			o.Declared[t] = m
 		}
 	}
-	if p.Store.State().Settings().FeatureLevel >= cluster.LevelOrigins {
+	if p.Store.State().Supports(cluster.LevelOrigins) {
 		o.Detection = made.Detection
 	}
 	defaults := maps.Clone(made.Env)

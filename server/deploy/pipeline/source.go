@@ -195,7 +195,7 @@ func (src Source) tests(st *cluster.State, app *cluster.App, settings detect.Set
 	case tests.TestSettings == nil:
 	case src.NoTest:
 		return deploy.Tests{Skipped: "the tests are skipped"}
-	case settings.Manifest.Test == nil && st.Settings().FeatureLevel < cluster.LevelDelivery: // older versions deploy it
+	case settings.Manifest.Test == nil && !st.Supports(cluster.LevelDelivery): // older versions deploy it
 		return deploy.Tests{Skipped: "the tests of app.json are skipped until all servers are upgraded"}
 	case st.Untrusted(app):
 		web := cmp.Or(st.ParentRelease(app), &cluster.Release{}).Processes[cluster.ProcessWeb]

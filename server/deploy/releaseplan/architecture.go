@@ -29,7 +29,7 @@ func Architectures(st *cluster.State, app *cluster.App) []string {
 	all := slices.SortedFunc(maps.Keys(count), func(a, b string) int {
 		return cmp.Or(cmp.Compare(rank[b], rank[a]), cmp.Compare(count[b], count[a]), cmp.Compare(a, b))
 	})
-	if app.Service != nil || st.Settings().FeatureLevel < cluster.LevelVariants {
+	if app.Service != nil || !st.Supports(cluster.LevelVariants) {
 		return all[:min(1, len(all))]
 	}
 	return all

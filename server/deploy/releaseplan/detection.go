@@ -15,7 +15,7 @@ func Detection(st *cluster.State, app *cluster.App) int {
 		current = st.ParentRelease(app)
 	}
 	switch {
-	case st.Settings().FeatureLevel < cluster.LevelOrigins: // no release could record it
+	case !st.Supports(cluster.LevelOrigins): // no release could record it
 		return 0
 	case current == nil:
 		return schema.LatestDetection

@@ -10,7 +10,7 @@ import (
 
 // MarkOverrides sets Secret.Overrides in those values of a user's command that replace the ones of a Compose file.
 func MarkOverrides(st *cluster.State, app *cluster.App, set map[string]cluster.Secret) {
-	if app == nil || st.Settings().FeatureLevel < cluster.LevelOrigins {
+	if app == nil || !st.Supports(cluster.LevelOrigins) {
 		return
 	}
 	stated := st.FileKeys(app)

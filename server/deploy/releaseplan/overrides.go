@@ -66,7 +66,7 @@ func (o Overrides) addTo(st *cluster.State, c *command.CreateRelease) {
 	c.By, c.Declaration, c.Files, c.SourceDigest, c.IfLatest = o.By, o.Declaration, o.Files, o.SourceDigest, o.IfLatest
 	c.RestorePoint = o.RestorePoint
 	c.SetConfig, c.UnsetConfig, c.Mounts, c.Push = o.SetConfig, o.UnsetConfig, o.Mounts, o.Push
-	if o.Declaration != nil && st.Settings().FeatureLevel < cluster.LevelMountOptions {
+	if o.Declaration != nil && !st.Supports(cluster.LevelMountOptions) {
 		c.Declaration = new(*o.Declaration)
 		c.Declaration.CopiedDirs = nil
 	}

@@ -108,7 +108,7 @@ func releaseCommand(st *cluster.State, app *cluster.App, a Artifact, o Overrides
 		Image: a.Image, Variants: a.Variants, Processes: a.Processes, Rollout: a.Rollout, Canary: canary,
 		DefaultConfig: a.Defaults, DefaultFormation: a.Formation,
 		Build: a.Build, Commit: a.Commit, Pushed: a.Pushed, Prebuilt: a.Prebuilt, PromotedFrom: a.PromotedFrom, Origin: a.Origin}
-	if st.Settings().FeatureLevel >= cluster.LevelDelivery {
+	if st.Supports(cluster.LevelDelivery) {
 		c.CommitInfo = a.CommitInfo
 	}
 	o.addTo(st, c)

@@ -144,7 +144,7 @@ func (m *Manager) request(ctx context.Context, method, node string) (*api.DiskUs
 			WithHint("see what uses its disk by running this on the node: docker system df")
 	case !n.Server:
 		usage = m.measureAgent(ctx, n)
-	case n.FeatureLevel < cluster.LevelDiskRoutes:
+	case !n.Supports(cluster.LevelDiskRoutes):
 		return nil, cluster.Conflict("upgrade", "server %s runs version %s, which does not support this", n.Name, n.Version).
 			WithHint("upgrade " + n.Name + ", then try again")
 	default:

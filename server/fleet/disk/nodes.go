@@ -22,7 +22,7 @@ type Nodes interface {
 
 // measureAgent returns the usage of a node that is no server. Such a node has neither logs nor backups.
 func (m *Manager) measureAgent(ctx context.Context, n *cluster.Node) *api.DiskUsage {
-	if n.FeatureLevel < cluster.LevelOffers {
+	if !n.Supports(cluster.LevelOffers) {
 		return &api.DiskUsage{Problem: "this agent reports only its file systems until it is upgraded; " +
 			"for details, run this on the node: docker system df"}
 	}

@@ -35,7 +35,7 @@ func (g *Host) hourly(pass func(context.Context) error) func(context.Context) er
 // its repository, as after a push.
 func (g *Host) ExpireBranches(ctx context.Context) error {
 	st := g.Store.State()
-	if st.Settings().FeatureLevel < cluster.LevelRetention {
+	if !st.Supports(cluster.LevelRetention) {
 		return nil
 	}
 	var errs []error
@@ -57,7 +57,7 @@ func (g *Host) Collect(ctx context.Context) error {
 	if err := g.AwaitCaughtUp(ctx); err != nil {
 		return err
 	}
-	if g.Store.State().Settings().FeatureLevel < cluster.LevelRetention {
+	if !g.Store.State().Supports(cluster.LevelRetention) {
 		return nil // apps cannot turn it off yet
 	}
 	if _, known := g.Store.Leader(); !known {

@@ -53,7 +53,7 @@ func (s *Server) EnsureHostKey(ctx context.Context) error {
 
 // provideHostKey creates the host key as soon as all servers support it.
 func (s *Server) provideHostKey(ctx context.Context) error {
-	supported := func(st *cluster.State) (bool, error) { return st.Settings().FeatureLevel >= cluster.LevelDelivery, nil }
+	supported := func(st *cluster.State) (bool, error) { return st.Supports(cluster.LevelDelivery), nil }
 	wait.Loop(ctx, func() error {
 		if s.Until(ctx, supported) == nil {
 			if err := s.EnsureHostKey(ctx); err != nil {

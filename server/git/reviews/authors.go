@@ -42,7 +42,7 @@ func (m *Manager) verifyAuthors(
 			m.recordVerified(key)
 		case v.temporary() && old != nil && old.Head.Trusted && old.Head.Commit == pr.Commit: // an outage changes nothing
 		default:
-			if head.Trusted = false; m.Store.State().Settings().FeatureLevel >= cluster.LevelReviewAuthors {
+			if head.Trusted = false; m.Store.State().Supports(cluster.LevelReviewAuthors) {
 				head.Unverified = v.reason()
 			}
 			heads[id] = head
@@ -91,7 +91,7 @@ func approvalReason(st *cluster.State, head cluster.ReviewHead) string {
 	switch {
 	case head.Unverified != "":
 		return head.Unverified
-	case st.Settings().FeatureLevel < cluster.LevelReviewAuthors:
+	case !st.Supports(cluster.LevelReviewAuthors):
 		return foreign + ", or its author is not known to have write access"
 	}
 	return foreign

@@ -134,7 +134,7 @@ func (m *Manager) approve(ctx context.Context, u cluster.Unit, in api.ReviewAppr
 	}
 	// Older servers cannot tell an unverified author from a fork, whose approval replaces the review app and its data.
 	st := m.Store.State()
-	if app := st.ReviewApp(u.App, in.ID); app != nil && app.Child.Trusted && st.Settings().FeatureLevel < cluster.LevelReviewAuthors {
+	if app := st.ReviewApp(u.App, in.ID); app != nil && app.Child.Trusted && !st.Supports(cluster.LevelReviewAuthors) {
 		return nil, cluster.Conflict("upgrade", "the commit was not approved").
 			Because("until all servers are upgraded, that would replace %s and its databases", app.Name).
 			WithDetails("finish the upgrade, or destroy the review app first", "paas reviews %s", u.Flag())

@@ -153,7 +153,7 @@ func (f *follower) deploy(ctx context.Context, app *cluster.App, remote *Remote,
 	if res != nil {
 		c.Build, c.Release = res.Build, res.Release
 	}
-	if missing := effect.Missing(err); missing != nil && f.Store.State().Settings().FeatureLevel >= cluster.LevelOrigins {
+	if missing := effect.Missing(err); missing != nil && f.Store.State().Supports(cluster.LevelOrigins) {
 		return f.record(ctx, c, cluster.CommitHeld, "a user must deploy it, because "+missing.String())
 	}
 	if err != nil {

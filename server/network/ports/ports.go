@@ -65,9 +65,9 @@ func (m *Manager) describe(st *cluster.State, app *cluster.App, p cluster.Public
 			unbound = status.UnboundUDP[p.Public]
 		}
 		switch {
-		case (n.Router || n.Apps) && n.FeatureLevel < cluster.LevelProjects:
+		case (n.Router || n.Apps) && !n.Supports(cluster.LevelProjects):
 			problem("node %s runs version %s, which does not support public ports; upgrade it", n.Name, n.Version)
-		case (n.Router || n.Apps) && p.UDP && n.FeatureLevel < cluster.LevelRouting:
+		case (n.Router || n.Apps) && p.UDP && !n.Supports(cluster.LevelRouting):
 			problem("node %s runs version %s, which does not forward UDP; upgrade it", n.Name, n.Version)
 		case !n.Router:
 		case n.State != cluster.NodeUp || !reported:

@@ -54,7 +54,7 @@ func (a *Alerter) Run(ctx context.Context) error {
 	clear(a.histories)
 	clear(a.latest)
 	for wait.Sleep(ctx, alertsEvery) == nil {
-		if a.Store.State().Settings().FeatureLevel < cluster.LevelAlerts {
+		if !a.Store.State().Supports(cluster.LevelAlerts) {
 			continue // another server has yet to be upgraded
 		}
 		now := time.Now().UTC().Truncate(time.Second)

@@ -155,7 +155,7 @@ func (s alertTargets) SetAlertTarget(ctx context.Context, name cluster.TargetNam
 		return nil, err
 	}
 	newer := in.Kind == cluster.TargetTeams || a.CA != "" || strings.Contains(a.SMTP, "://")
-	if newer && s.Store.State().Settings().FeatureLevel < cluster.LevelChannelOptions {
+	if newer && !s.Store.State().Supports(cluster.LevelChannelOptions) {
 		return nil, cluster.Conflict("upgrade", "notification channel %s was not added", name).
 			Because("not all servers support Teams, --ca and smtps:// yet").WithHint("upgrade all servers, then try again")
 	}

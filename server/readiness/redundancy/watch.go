@@ -51,7 +51,7 @@ func (w *watcher) pass(ctx context.Context) (err error) {
 	if c := w.worst.Load(); !c.holdsFor(in) { // it keeps an old state in memory
 		w.worst.CompareAndSwap(c, nil)
 	}
-	if in.State.Settings().FeatureLevel < cluster.LevelRedundancy || began.Before(w.restUntil) {
+	if !in.State.Supports(cluster.LevelRedundancy) || began.Before(w.restUntil) {
 		return nil
 	}
 	if !in.Same(w.judged) {
