@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"paas/cluster"
@@ -24,7 +25,10 @@ func (a *Agent) Withdraw(ctx context.Context) {
 	if a.router == nil {
 		return
 	}
-	if a.keeper.Withdraw(ctx); a.reachesOtherRouter(ctx) {
+	var handover sync.WaitGroup
+	defer handover.Wait()
+	handover.Go(func() { a.keeper.Withdraw(ctx) })
+	if a.reachesOtherRouter(ctx) {
 		a.router.Withdraw(ctx)
 	}
 }

@@ -39,6 +39,8 @@ type Settings struct {
 	// PublishedIPs are the addresses of routers that paas has added to DNS records or adopted there, sorted. They outlast
 	// their nodes, so that paas still knows which records it may remove.
 	PublishedIPs []string `json:"published_ips,omitempty"`
+	// AdoptedNames are the custom domains whose DNS records paas maintains, sorted.
+	AdoptedNames []Hostname `json:"adopted_names,omitempty"`
 	// Values holds the other settings of package setting, by name.
 	Values map[string]SettingValue `json:"values,omitempty"`
 }

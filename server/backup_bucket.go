@@ -12,6 +12,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/setting"
 	"paas/identity"
 	"paas/server/control/outgoing"
 	"paas/server/data/archive"
@@ -94,7 +95,8 @@ func VerifyBucket(ctx context.Context, from BucketSource) (*BucketBackup, error)
 // RestoreBucket is Restore for a backup in a bucket. The server that starts in dir then refills the volumes that no
 // host has any more. It refuses if a server of the cluster still responds.
 func RestoreBucket(ctx context.Context, dir string, from BucketSource) (*BucketBackup, error) {
-	return from.read(ctx, func(st *cluster.State, h backupfile.Head, volumes []RestoredVolume) (*cluster.State, error) {
+	takesEntry := false
+	found, err := from.read(ctx, func(st *cluster.State, h backupfile.Head, volumes []RestoredVolume) (*cluster.State, error) {
 		if err := noServerResponds(ctx, st); err != nil {
 			return nil, err
 		}
@@ -108,10 +110,15 @@ func RestoreBucket(ctx context.Context, dir string, from BucketSource) (*BucketB
 		if st = asRestored(withBucket(st, from.Bucket, secret), now); from.Test {
 			st = asRestoreTest(st, now)
 		}
+		takesEntry = setting.Floating(st) != "" || setting.KeepsDNS(st)
 		return st, err
 	}, func(passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error) {
 		return Restore(ctx, dir, passphrase, r)
 	})
+	if err == nil && takesEntry {
+		found.Warnings = append(found.Warnings, "this cluster takes over the original's floating address or DNS records when it starts")
+	}
+	return found, err
 }
 
 // stateChange returns the state to use in place of a backup's.

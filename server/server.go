@@ -15,6 +15,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/setting"
 	"paas/identity"
 	"paas/internal/wait"
 	"paas/server/auth"
@@ -176,9 +177,16 @@ func (s *Server) portsBetweenHosts() (all []netip.AddrPort) {
 	for n := range s.Store.State().Nodes() {
 		addresses = append(addresses, n.Address)
 	}
+	ports := map[uint16]bool{}
 	for _, text := range addresses {
 		if a, err := netip.ParseAddrPort(text); err == nil { // a host may not have said its address yet
 			all = append(all, a)
+			ports[a.Port()] = true
+		}
+	}
+	for _, ip := range setting.IPs(setting.Floating(s.Store.State())) { // any node may hold it
+		for port := range ports {
+			all = append(all, netip.AddrPortFrom(ip, port))
 		}
 	}
 	return all

@@ -2,6 +2,7 @@ package floating
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"paas/cluster"
@@ -71,6 +72,8 @@ type advert struct {
 	Steady bool  `cbor:"4,keyasint,omitempty"`
 	// Heard is the best other holder that it hears itself. It connects two routers that cannot reach each other.
 	Heard *claim `cbor:"5,keyasint,omitempty"`
+	// Routed is set once a holder has announced the address with success.
+	Routed bool `cbor:"6,keyasint,omitempty"`
 }
 
 // precedes reports whether a is the better backup.
@@ -268,10 +271,10 @@ func (e *election) takeOver() action {
 
 // hasSuccessor reports whether a backup would take the address from a reluctant holder.
 func (e *election) hasSuccessor(others []cluster.NodeID, now time.Time) bool {
-	for _, other := range e.view(others, now).live {
-		if other.Claim.Fitness > reluctant {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(e.view(others, now).live, func(a advert) bool { return a.Claim.Fitness > reluctant })
+}
+
+// routedElsewhere reports whether another router holds the address and gets its traffic.
+func (e *election) routedElsewhere(others []cluster.NodeID, now time.Time) bool {
+	return slices.ContainsFunc(e.view(others, now).live, func(a advert) bool { return a.Holds && a.Routed })
 }

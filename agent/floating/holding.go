@@ -2,7 +2,6 @@ package floating
 
 import (
 	"context"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -49,10 +48,16 @@ type network struct {
 	probing atomic.Bool
 	// turn is closed when the latest change of the addresses has ended. It is nil before the first.
 	turn chan struct{}
-	// stop and repeat belong to the current holding.
-	stop   context.CancelFunc
-	repeat chan struct{}
+	// endLease is nil unless the addresses are assigned, and assigned is closed once that has happened. With a hook, the
+	// lease outlasts the holding until the next holder gets the traffic.
+	endLease context.CancelFunc
+	assigned chan struct{}
+	// These belong to the current holding. routed is set once an announcement has succeeded.
+	stopAnnouncing context.CancelFunc
+	repeat         chan struct{}
+	routed         bool
 
+	// hookFailure is the error of the latest announcement. hookPenalty is zero unless all have failed since the latest takeover.
 	hookFailure error
 	hookPenalty time.Time
 }
@@ -62,7 +67,7 @@ func (t *term) checkLink(ctx context.Context, now time.Time) error {
 	if t.link != nil && t.failure == nil {
 		t.failure, t.openedAt = t.link.check(), now
 	}
-	if t.link != nil && t.failure == nil || now.Sub(t.openedAt) < reopenDelay || t.election.holds {
+	if t.link != nil && t.failure == nil || now.Sub(t.openedAt) < reopenDelay || t.endLease != nil {
 		return t.failure
 	}
 	if old := t.link; old != nil {
@@ -102,26 +107,48 @@ func (t *term) act(ctx context.Context, next action) {
 		})
 	case next == take:
 		t.config.Logger.Info("floating address taken", "address", t.election.addresses)
-		holding, stop := context.WithCancel(ctx)
-		repeat := make(chan struct{}, 1)
-		t.stop, t.repeat = stop, repeat
-		t.inTurn(func() { t.hold(holding, l, repeat) })
+		t.take(ctx, l)
 	case next == announce:
 		wait.Notify(t.repeat)
-	case next == release:
-		if t.stop != nil {
-			t.config.Logger.Info("floating address released", "address", t.election.addresses)
-			t.stop()
-			t.stop = nil
-		}
+	case next == release && t.stopAnnouncing != nil:
+		t.config.Logger.Info("floating address released", "address", t.election.addresses)
+		t.stopAnnouncing()
+		t.stopAnnouncing, t.routed = nil, false
+	case next == release: // it is left from an earlier process
 		t.inTurn(func() { t.remove(l) })
 	}
 }
 
-// hold keeps the addresses assigned and announced until ctx ends.
-func (t *term) hold(ctx context.Context, l link, repeat <-chan struct{}) {
-	var announcer sync.WaitGroup
-	defer announcer.Wait()
+func (t *term) take(ctx context.Context, l link) {
+	if t.endLease == nil {
+		leasing, end := context.WithCancel(ctx)
+		assigned := make(chan struct{})
+		t.endLease, t.assigned = end, assigned
+		t.inTurn(func() { t.keepAssigned(leasing, l, assigned) })
+	}
+	holding, stop := context.WithCancel(ctx)
+	assigned, repeat := t.assigned, make(chan struct{}, 1)
+	t.stopAnnouncing, t.repeat = stop, repeat
+	t.work.Go(func() {
+		if wait.For(holding, assigned) {
+			t.keepAnnounced(holding, l, repeat)
+		}
+	})
+}
+
+// settleLease removes the addresses from a router that no longer holds them, unless a cloud may still route them here.
+func (t *term) settleLease(own fitness, now time.Time) {
+	if t.endLease == nil || t.election.holds || t.config.Hook != "" && own > unfit && !t.election.routedElsewhere(t.others, now) {
+		return
+	}
+	l := t.link
+	t.endLease()
+	t.endLease = nil
+	t.inTurn(func() { t.remove(l) })
+}
+
+// keepAssigned renews the lease until ctx ends, and closes assigned after the first time.
+func (t *term) keepAssigned(ctx context.Context, l link, assigned chan<- struct{}) {
 	for first := true; ctx.Err() == nil; first = false {
 		d := lease
 		if t.alone.Load() {
@@ -132,19 +159,21 @@ func (t *term) hold(ctx context.Context, l link, repeat <-chan struct{}) {
 			return
 		}
 		if first {
-			announcer.Go(func() { t.keepAnnounced(ctx, l, repeat) })
+			close(assigned)
 		}
 		_ = wait.Sleep(ctx, renewInterval) // the loop sees the end
 	}
 }
 
 func (t *term) keepAnnounced(ctx context.Context, l link, repeat <-chan struct{}) {
-	for succeeded := false; ctx.Err() == nil; {
+	for ctx.Err() == nil {
 		err := l.announce(ctx)
-		succeeded = succeeded || err == nil
-		routed := succeeded // traffic still comes here after a repetition has failed
 		t.tell(ctx, func(now time.Time) {
-			if t.hookFailure, t.hookPenalty = err, (time.Time{}); !routed {
+			if ctx.Err() != nil { // the end of the holding has ended the hook
+				return
+			}
+			t.routed = t.routed || err == nil // traffic still comes here after a repetition has failed
+			if t.hookFailure, t.hookPenalty = err, (time.Time{}); !t.routed {
 				t.hookPenalty = now.Add(hookPenaltyTime)
 			}
 		})

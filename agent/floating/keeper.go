@@ -19,8 +19,8 @@ import (
 const (
 	// maxCandidates limits the routers that take part, each of which is connected to all others.
 	maxCandidates = 9
-	// maxHandover limits Withdraw.
-	maxHandover = 3 * time.Second
+	// maxHandover limits Withdraw, which takes that long only while a hook runs.
+	maxHandover = 10 * time.Second
 )
 
 // Config configures a Keeper.
@@ -54,7 +54,7 @@ type Keeper struct {
 	stopping  bool                // Withdraw was called
 	advert    advert              // the latest
 	status    cluster.RouterEntry // without Checked
-	successor bool                // another router would take the address
+	leaving   bool                // another router will get the traffic that this one has
 	published chan struct{}       // closed and replaced when advert is set
 }
 
@@ -89,11 +89,11 @@ func (k *Keeper) Status() cluster.RouterEntry {
 	return k.status
 }
 
-func (k *Keeper) publish(a advert, status cluster.RouterEntry, successor bool) {
+func (k *Keeper) publish(a advert, status cluster.RouterEntry, leaving bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	close(k.published)
-	k.advert, k.status, k.successor, k.published = a, status, successor, make(chan struct{})
+	k.advert, k.status, k.leaving, k.published = a, status, leaving, make(chan struct{})
 }
 
 // Withdraw hands the address over if another router can take it, and returns when that has happened. Call it while Run
@@ -105,7 +105,7 @@ func (k *Keeper) Withdraw(ctx context.Context) {
 	for {
 		k.mu.Lock()
 		k.stopping = true
-		pending, next := k.status.Holds && k.successor, k.published
+		pending, next := k.leaving, k.published
 		k.mu.Unlock()
 		if !pending || !wait.For(ctx, next) {
 			return
@@ -185,7 +185,7 @@ func (t *term) run(parent context.Context) {
 		}
 	}
 	// Without a successor, visitors should wait at this host while paas restarts.
-	keep := parent.Err() != nil && t.election.holds && !t.election.hasSuccessor(t.others, time.Now())
+	keep := parent.Err() != nil && t.endLease != nil && (t.config.Hook != "" || !t.election.hasSuccessor(t.others, time.Now()))
 	cancel()
 	t.work.Wait()
 	t.leave(keep)
@@ -205,7 +205,7 @@ func (t *term) step(ctx context.Context, stopping, due bool) {
 	t.followCandidates(ctx)
 	own, problem := t.fitness(ctx, stopping, now)
 	t.mu.Lock()
-	before := t.Keeper.advert
+	before, wasLeaving := t.advert, t.leaving
 	t.mu.Unlock()
 	successor := t.election.hasSuccessor(t.others, now)
 	if before.Holds && successor && own == reluctant && before.Claim.Fitness > reluctant {
@@ -215,6 +215,8 @@ func (t *term) step(ctx context.Context, stopping, due bool) {
 	if next != probe || due {
 		t.act(ctx, next)
 	}
+	t.settleLease(own, now)
+	a.Routed = t.routed
 	if t.election.blocked {
 		problem = cmp.Or(problem, errors.New("another host responds for the address: "+t.rival))
 	}
@@ -225,8 +227,10 @@ func (t *term) step(ctx context.Context, stopping, due bool) {
 	if status.Problem != "" && status.Problem != t.Status().Problem {
 		t.config.Logger.Warn("floating address has a problem", "address", t.election.addresses, "err", problem, "output", outputOf(problem))
 	}
-	if due || a.Holds != before.Holds || a.Claim != before.Claim || (a.Heard == nil) != (before.Heard == nil) {
-		t.publish(a, status, successor)
+	leaving := t.endLease != nil && (successor || !a.Holds)
+	if due || leaving != wasLeaving || a.Holds != before.Holds || a.Routed != before.Routed || a.Claim != before.Claim ||
+		(a.Heard == nil) != (before.Heard == nil) {
+		t.publish(a, status, leaving)
 	}
 }
 
@@ -242,7 +246,7 @@ func (t *term) fitness(ctx context.Context, stopping bool, now time.Time) (fitne
 	switch {
 	case stopping || self.Draining || now.Before(t.hookPenalty):
 		return reluctant, t.hookFailure
-	case self.Server:
+	case self.Server && t.hookPenalty.IsZero(): // with a hook that has never worked, it must displace nobody
 		return fitServer, t.hookFailure
 	}
 	return fitRouter, t.hookFailure

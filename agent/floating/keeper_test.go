@@ -17,7 +17,11 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/internal/wait"
 )
+
+// hookDelay is how long the cloud takes to route the address.
+const hookDelay = 2 * time.Second
 
 // fakeHost is a router with a Keeper, and the link of its host.
 type fakeHost struct {
@@ -37,9 +41,10 @@ type fakeHost struct {
 type cloud struct {
 	hosts []*fakeHost
 
-	mu     sync.Mutex
-	roster *cluster.Roster
-	routed *fakeHost
+	mu      sync.Mutex
+	roster  *cluster.Roster
+	routed  *fakeHost
+	outages int // times that the routed host has removed the address
 }
 
 func (c *cloud) locked(f func()) {
@@ -58,13 +63,20 @@ func (h *fakeHost) check() (err error) {
 }
 
 func (h *fakeHost) assign(d time.Duration) error {
-	h.cloud.locked(func() { h.leasedUntil = time.Now().Add(d) })
+	h.cloud.locked(func() {
+		if h.leasedUntil = time.Now().Add(d); d == 0 && h.cloud.routed == h {
+			h.cloud.outages++
+		}
+	})
 	return nil
 }
 
 func (h *fakeHost) remove() error { return h.assign(0) }
 
-func (h *fakeHost) announce(context.Context) (err error) {
+func (h *fakeHost) announce(ctx context.Context) (err error) {
+	if err := wait.Sleep(ctx, hookDelay); err != nil {
+		return err
+	}
 	h.cloud.locked(func() {
 		if err = h.hookError; err == nil {
 			h.cloud.routed = h
@@ -82,7 +94,7 @@ func newCloud(t *testing.T, routers int) *cloud {
 	for i := range routers {
 		h := &fakeHost{cloud: c, id: cluster.NodeID(fmt.Sprint("h", i+1))}
 		c.hosts, c.roster.Members = append(c.hosts, h), append(c.roster.Members, cluster.Member{ID: h.id, Server: true, Router: true})
-		h.Keeper = New(Config{Node: h.id, Dial: c.dial(t.Context()), Unready: func() error { return nil }, Logger: slog.New(slog.DiscardHandler),
+		h.Keeper = New(Config{Node: h.id, Hook: "hook", Dial: c.dial(t.Context()), Unready: func() error { return nil }, Logger: slog.New(slog.DiscardHandler),
 			Roster:         func() (r *cluster.Roster) { c.locked(func() { r = c.roster }); return r },
 			BeforeHandover: func() { c.locked(func() { h.handovers++ }) },
 			open: func(ips []netip.Addr, _ func(string)) (link, error) {
@@ -137,7 +149,8 @@ func TestWithdrawReturnsAfterTheHandover(t *testing.T) {
 		c := newCloud(t, 3)
 		first, began := c.holder(t, 5*time.Second), time.Now()
 		first.Withdraw(t.Context())
-		if second := c.holder(t, 0); second == nil || second == first || time.Since(began) > advertInterval || first.handovers != 1 {
+		if second := c.holder(t, 0); second == nil || second == first || time.Since(began) > hookDelay+advertInterval ||
+			first.handovers != 1 || c.outages != 0 {
 			t.Errorf("after %s and %d calls of BeforeHandover, the holder is %v", time.Since(began), first.handovers, second)
 		}
 	})
@@ -146,7 +159,7 @@ func TestWithdrawReturnsAfterTheHandover(t *testing.T) {
 func TestLastRouterKeepsTheAddressThroughARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCloud(t, 1)
-		h := c.holder(t, 2*time.Second)
+		h := c.holder(t, 5*time.Second)
 		h.Withdraw(t.Context())
 		if h.stop(); c.holder(t, longLease-time.Second) != h || c.holder(t, 2*time.Second) != nil {
 			t.Errorf("the lease ended at %s", h.leasedUntil)
@@ -162,9 +175,9 @@ func TestAddressFollowsTheSettingTheRosterAndTheLink(t *testing.T) {
 			c.roster = &cluster.Roster{Members: slices.Clone(c.roster.Members)}
 			c.roster.Members[slices.Index(c.hosts, first)].Draining = true
 		})
-		second := c.holder(t, time.Second)
+		second := c.holder(t, 3*time.Second)
 		c.locked(func() { second.down = true })
-		third := c.holder(t, time.Second)
+		third := c.holder(t, 3*time.Second)
 		if first == second || third == first || third == second || !strings.Contains(second.Status().Problem, "eth0 is down") {
 			t.Fatalf("the holders were %s, %s and %s; status %+v", first.id, second.id, third.id, second.Status())
 		}
@@ -189,8 +202,25 @@ func TestRouterWhoseHookFailsPassesTheAddressOn(t *testing.T) {
 		others := slices.DeleteFunc(slices.Clone(c.hosts), func(h *fakeHost) bool { return h == first })
 		c.locked(func() { others[0].hookError = failure })
 		first.Withdraw(t.Context())
-		if got := c.holder(t, 2*time.Second); got != others[1] || others[0].Status().Problem != failure.Error() {
+		if got := c.holder(t, 2*time.Second); got != others[1] || others[0].Status().Problem != failure.Error() || c.outages != 0 {
 			t.Errorf("the holder is %v; status %+v", got, others[0].Status())
+		}
+	})
+}
+
+func TestServerWhoseHookFailsDisplacesNoAgent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCloud(t, 2)
+		server, agent := c.hosts[0], c.hosts[1]
+		c.locked(func() {
+			c.roster, server.hookError = &cluster.Roster{Members: slices.Clone(c.roster.Members)}, errors.New("the token has expired")
+			c.roster.Members[1].Server = false
+		})
+		c.holder(t, time.Minute)
+		for range 2 * hookPenaltyTime / time.Second {
+			if c.holder(t, time.Second) != agent {
+				t.Fatal("the agent has lost the address")
+			}
 		}
 	})
 }

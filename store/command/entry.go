@@ -8,23 +8,25 @@ import (
 	"paas/cluster/setting"
 )
 
-// NotePublishedIPs replaces Settings.PublishedIPs.
-type NotePublishedIPs struct {
+// NoteDNSRecords replaces Settings.PublishedIPs and Settings.AdoptedNames.
+type NoteDNSRecords struct {
 	By
-	IPs []string
+	IPs   []string
+	Names []cluster.Hostname
 }
 
-func (c NotePublishedIPs) apply(d *cluster.Draft) (Outcome, error) {
+func (c NoteDNSRecords) apply(d *cluster.Draft) (Outcome, error) {
 	for _, text := range c.IPs {
 		if _, err := netip.ParseAddr(text); err != nil {
 			return Outcome{}, cluster.Invalid("address", "%s is not an IP address", cluster.Quote(text))
 		}
 	}
-	s, all := *d.State().Settings(), slices.Compact(slices.Sorted(slices.Values(c.IPs)))
-	if slices.Equal(s.PublishedIPs, all) {
+	s := *d.State().Settings()
+	ips, names := slices.Compact(slices.Sorted(slices.Values(c.IPs))), slices.Compact(slices.Sorted(slices.Values(c.Names)))
+	if slices.Equal(s.PublishedIPs, ips) && slices.Equal(s.AdoptedNames, names) {
 		return Outcome{}, errUnchanged
 	}
-	s.PublishedIPs = all
+	s.PublishedIPs, s.AdoptedNames = ips, names
 	d.PutSettings(s)
 	return Outcome{}, nil
 }

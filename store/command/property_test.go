@@ -211,8 +211,11 @@ func (g *commands) drawNode() Command {
 	}
 	switch rapid.IntRange(0, 6).Draw(g.t, "operator") {
 	case 6:
-		name := pick(g.t, "setting", "domain", "old-domains", "build-time", "unknown")
-		text := pick(g.t, "value", "", "example.com", "new.example.com", "1m")
+		name := pick(g.t, "setting", "domain", "old-domains", "build-time", "floating-address", "unknown")
+		text := pick(g.t, "value", "", "example.com", "new.example.com", "1m", "10.0.0.100")
+		if name == "unknown" && text != "" {
+			return NoteDNSRecords{By: g.by(), IPs: []string{text}}
+		}
 		return ChangeSettings{By: g.by(), Values: map[string]cluster.SettingValue{name: {Text: text}}}
 	case 4:
 		return pick[Command](g.t, "restart", PlanRestart{By: g.by(), ID: g.node(), Process: "p"},

@@ -169,7 +169,7 @@ const (
 	typeResolveProblem
 	typeSetOffers
 	typeConfigureService
-	typeNotePublishedIPs
+	typeNoteDNSRecords
 	typesEnd // keep last
 )
 
@@ -362,7 +362,7 @@ var registry = [typesEnd]struct {
 	typeResolveProblem:  {ResolveProblem{}, 6, platformOnly},
 
 	typeConfigureService: {ConfigureService{}, 6, appDeveloper},
-	typeNotePublishedIPs: {NotePublishedIPs{}, 6, platformOnly},
+	typeNoteDNSRecords:   {NoteDNSRecords{}, 6, platformOnly},
 }
 
 // commandTypes is the inverse of registry.

@@ -24,6 +24,7 @@ var addedSinceFormat4 = map[string]string{
 	"cluster.BackupSettings.former":      "it is set from level 6 on",
 
 	"cluster.Node.public_ips":        "Downgrade removes it",
+	"cluster.Settings.adopted_names": "its command needs level 6",
 	"cluster.Settings.published_ips": "its command needs level 6",
 
 	"cluster.Node.offers":            "its command needs level 6",

@@ -17,14 +17,17 @@ import (
 
 const updateKey = "c2VjcmV0IG9mIHRoZSBkcmlsbHM="
 
-// exampleZone has a custom domain that points to a router, one that points elsewhere, and a wildcard that covers a third.
+// exampleZone has a custom domain that points to routers, a node's name, one that points elsewhere, and a wildcard.
 const exampleZone = `$TTL 60
 @ SOA ns.example.com. ops.example.com. 1 60 60 600 60
 @ NS ns
 ns A ` + outside + `
 shop A 10.77.0.2
+shop A 10.77.0.3
+h1 A 10.77.0.1
 legacy A 10.77.0.200
 *.covered A 10.77.0.1
+*.covered A 10.77.0.2
 `
 
 // startBIND serves exampleZone on the test bed's switch.
@@ -48,7 +51,7 @@ zone "example.com" { type primary; file "zone"; update-policy { grant paas zones
 		f.t.Fatalf("starting BIND printed %q", out)
 	}
 	f.t.Cleanup(func() { _ = syscall.Kill(pid, syscall.SIGKILL) })
-	f.awaitTrue("BIND responds", time.Minute, func() bool { return len(f.lookUp("shop.example.com")) == 1 })
+	f.awaitTrue("BIND responds", time.Minute, func() bool { return len(f.lookUp("shop.example.com")) == 2 })
 }
 
 func (f *fleet) lookUp(name string) []string {
@@ -80,7 +83,7 @@ func TestFaultClusterDNSFollowsTheRouters(t *testing.T) {
 	f.startBIND()
 	f.must(f.home, "apps", "create", "shop", "--no-remote")
 	f.must(f.home, "settings", "set", "domain=apps.example.com", "acme-directory=https://"+outside+":14000/dir", "acme-resolver="+outside)
-	for _, host := range []string{"shop", "legacy", "www.covered", "mail"} {
+	for _, host := range []string{"shop", "h1", "legacy", "www.covered", "mail"} {
 		f.must(f.home, "domains", "add", host+".example.com", "-a", "shop")
 	}
 	if _, said, code := f.paas(f.home, "settings", "set", "dns-records=on"); code == 0 || !strings.Contains(said, "no DNS account") {
@@ -109,7 +112,7 @@ func TestFaultClusterDNSFollowsTheRouters(t *testing.T) {
 	}
 	f.must(f.home, "nodes", "drain", "h1")
 	f.awaitRecords(15*time.Second, f.members[1:]...)
-	for name, want := range map[string]string{"legacy": "10.77.0.200", "www.covered": "10.77.0.1", "mail": ""} {
+	for name, want := range map[string]string{"legacy": "10.77.0.200", "h1": "10.77.0.1", "www.covered": "10.77.0.1 10.77.0.2", "mail": ""} {
 		if got := strings.Join(f.lookUp(name+".example.com"), " "); got != want {
 			t.Errorf("%s points to %q, want %q", name, got, want)
 		}

@@ -106,7 +106,7 @@ func (m *model) check() error {
 	}
 	routes := m.leader().Server.Components().Fleet.Assigner().Routes(m.state()).Table().Routes
 	errs := []error{m.observeProjects(before), m.observeApps(), m.observeConnections(), m.observeImages(before), m.observeVolumes(),
-		m.observeSettings(), m.observeSignIn(routes), m.checkAccess(routes), m.checkRules(routes), m.checkReach(),
+		m.observeSettings(), m.checkFloating(), m.observeSignIn(routes), m.checkAccess(routes), m.checkRules(routes), m.checkReach(),
 		m.observeWhatIf(), m.observeCatalogs(), m.observeUpdates(), m.observeAssets(), m.observeChannels(), m.checkMemory(),
 		m.checkCuts()}
 	m.observePaths(routes, before)

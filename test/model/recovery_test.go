@@ -212,6 +212,9 @@ func (m *model) testRestore(cluster.AppName, int) error {
 	if !maps.EqualFunc(before, m.bucketObjects(), slices.Equal) {
 		return errors.New("the test has changed the bucket")
 	}
+	if w := h.Agent.Welcome.Load(); w.Floating != "" {
+		return fmt.Errorf("the test has taken the floating address %s", w.Floating)
+	}
 	if m.channels != nil && len(m.channels.received(began, "")) > 0 { // a heartbeat would hide that the cluster is down
 		return fmt.Errorf("the test has sent %q", m.channels.received(began, ""))
 	}

@@ -120,7 +120,7 @@ func dataScenarios() map[string]string {
 			download a volume; schedule backups`,
 		"a recovery brings everything back": `
 			add a bucket @site/web; set channels; restore a database in place @ 1; import a volume; cut requests; use memory;
-			test a restore; lose everything; restore a volume in place; replace the bucket; let days pass @ 2;
+			developer: set a floating address!; set a floating address @ 2; test a restore; lose everything; restore a volume in place; replace the bucket; let days pass @ 2;
 			lose everything; apply @ 1; roll back`,
 		"a rehearsal changes nothing": `
 			viewer: rehearse @staging!; rehearse @ 1; rename a database; rename; restore a database in place; rehearse;

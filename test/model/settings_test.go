@@ -97,6 +97,27 @@ func (m *model) changeSetting(_ cluster.AppName, n int) error {
 	return m.setSetting(name, value)
 }
 
+// setFloatingAddress removes it if n is 3.
+func (m *model) setFloatingAddress(_ cluster.AppName, n int) error {
+	return m.setSetting(setting.FloatingAddress, servertest.Pick([]string{"192.0.2.100", "192.0.2.101", "192.0.2.100,2001:db8::1", ""}, n))
+}
+
+// checkFloating requires that each router knows the floating address, and that each server has a certificate for it.
+func (m *model) checkFloating() error {
+	want := m.state().Settings().Values[setting.FloatingAddress].Text
+	for _, h := range m.servers {
+		if w := h.Agent.Welcome.Load(); w != nil && w.Floating != want {
+			return fmt.Errorf("the router of %s has the floating address %q, want %q", h.Name, w.Floating, want)
+		}
+		for _, ip := range setting.IPs(want) {
+			if err := h.Server.Node().ServerConfig().Certificates[0].Leaf.VerifyHostname(ip.String()); err != nil {
+				return fmt.Errorf("server %s: %w", h.Name, err)
+			}
+		}
+	}
+	return nil
+}
+
 func (m *model) setSetting(name, value string) error {
 	m.asked = append(m.asked, "setting "+name)
 	return servertest.ErrorOf(m.client().ChangeSettings(m.ctx(), api.ChangeSettings{Set: map[string]cluster.Redacted{name: cluster.Redacted(value)}}))

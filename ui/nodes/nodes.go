@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -179,6 +180,9 @@ func (p *clusterPage) headline(zones []api.ZoneInfo, down []api.NodeInfo) {
 	p.Facts = []fact{{"Replicas", fmt.Sprint(replicas)}, {"Version", s.Version}, {"App domains", "APP." + string(s.Domain)}}
 	if s.Nodes > 1 {
 		p.Facts = slices.Insert(p.Facts, 1, fact{"Servers", fmt.Sprintf("%d, leader: %s", s.Servers, cmp.Or(s.Leader, "none"))})
+	}
+	if e := s.Entry; e != nil && e.Kind == api.EntryFloating {
+		p.Facts = append(p.Facts, fact{"Floating address", fmt.Sprintf("%s, on %s", strings.Join(e.Addresses, " and "), cmp.Or(e.Holder, "no router"))})
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/setting"
+	"paas/ui/humanize"
 	"paas/ui/web"
 )
 
@@ -35,6 +36,7 @@ func showSettings(ctx context.Context, v *web.Visit) (*web.View, error) {
 	}
 	routing := &settingsForm{ID: "routing", Title: "Domains and proxies",
 		Text: "When the base domain changes, the previous one keeps working until you remove it from old-domains."}
+	failover := &settingsForm{ID: "failover", Title: "Failover address", Text: entryText(v.Status.Entry)}
 	acme := &settingsForm{ID: "acme", Title: "Public certificates",
 		Text: "With an email address, routers order certificates for public domains from Let's Encrypt."}
 	builds := &settingsForm{ID: "builds", Title: "Build limits", Text: "They apply from the next build on."}
@@ -43,6 +45,8 @@ func showSettings(ctx context.Context, v *web.Visit) (*web.View, error) {
 	for _, s := range all {
 		list := &routing.Fields
 		switch {
+		case s.Name == setting.FloatingAddress || s.Name == setting.DNSRecords:
+			list = &failover.Fields
 		case s.Name == setting.ACMEEmail:
 			list = &acme.Fields
 		case strings.HasPrefix(s.Name, "acme-"):
@@ -54,8 +58,20 @@ func showSettings(ctx context.Context, v *web.Visit) (*web.View, error) {
 		}
 		*list = append(*list, s)
 	}
-	p := &settingsPage{Forms: []*settingsForm{routing, acme, builds, backups}, Editable: v.May("change-settings", "")}
+	p := &settingsPage{Forms: []*settingsForm{routing, failover, acme, builds, backups}, Editable: v.May("change-settings", "")}
 	return v.ClusterView("cluster-settings", "Cluster settings", "/settings").With("paas settings", p), nil
+}
+
+// entryText describes how visitors reach the routers. e may be nil.
+func entryText(e *api.Entry) string {
+	if e == nil || e.Kind == api.EntryNone {
+		return "With several routers, either setting leads visitors away from one that is lost."
+	}
+	text := humanize.Capital(e.Text) + "."
+	for _, problem := range e.Problems {
+		text += " Problem: " + problem + "."
+	}
+	return text
 }
 
 // changeSettings sends only the fields that the user edited, so that a stale page undoes nothing. Secrets are not

@@ -78,6 +78,7 @@ func (g *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	h := w.Header()
 	h.Set("Cache-Control", "no-cache, max-age=0, must-revalidate")
+	h.Set("X-Accel-Buffering", "no") // git gives up if nginx holds the keep-alive packets back
 	switch {
 	case action == "info/refs" && r.Method == http.MethodGet:
 		g.advertise(w, r, repo)

@@ -27,6 +27,17 @@ type targets struct {
 	stable, fresh, draining []netip.Addr
 	// own has all addresses whose records paas may remove.
 	own []netip.Addr
+	// nodes has the router of each address.
+	nodes map[netip.Addr]cluster.NodeID
+}
+
+// spansRouters reports whether ips has addresses of different routers.
+func (t targets) spansRouters(ips []netip.Addr) bool {
+	routers := map[cluster.NodeID]bool{"": true}
+	for _, ip := range ips {
+		routers[t.nodes[ip]] = true
+	}
+	return len(routers) > 2
 }
 
 // targetsOf also returns when a fresh router becomes stable, or the zero time.
@@ -35,13 +46,15 @@ func targetsOf(st *cluster.State, now time.Time) (t targets, changes time.Time) 
 	for n := range st.Nodes() {
 		anyPublic = anyPublic || n.Router && slices.ContainsFunc(n.VisitorIPs(), hostnet.IsPublic)
 	}
-	t.own = publishedIn(st)
+	t.own, t.nodes = publishedIn(st), map[netip.Addr]cluster.NodeID{}
 	for n := range st.Nodes() {
 		if !n.Router {
 			continue
 		}
 		ips := n.VisitorIPs()
-		t.own = append(t.own, ips...)
+		for _, ip := range ips {
+			t.own, t.nodes[ip] = append(t.own, ip), n.ID
+		}
 		// Visitors who reach the public routers cannot reach a private one.
 		ips = slices.DeleteFunc(ips, func(ip netip.Addr) bool { return anyPublic && !hostnet.IsPublic(ip) })
 		switch stableAt := n.StateAt.Add(stableTime); {
@@ -72,26 +85,29 @@ func (t targets) key() string { return fmt.Sprint(t.stable, t.fresh, t.draining)
 // name is a domain whose records paas may maintain.
 type name struct {
 	host cluster.Hostname
-	// base is set for the base domain and its wildcard, whose records paas also creates. Any developer can add a custom
-	// domain, so that must not create a record in the organization's zone.
+	// base is set for the base domain and its wildcard, whose records paas also creates.
 	base bool
+	// unproven is set for a custom domain that paas has not adopted yet. Any developer can add one, and it may be a node's
+	// own name. It must point to several routers, which only the zone's owner can arrange.
+	unproven bool
 }
 
 // namesOf returns the cluster's public domains, the most important first.
 func namesOf(st *cluster.State) (all []name) {
 	s, seen := st.Settings(), map[cluster.Hostname]bool{"": true}
-	add := func(host cluster.Hostname, base bool) {
-		if !seen[host] && !host.Private() {
-			seen[host], all = true, append(all, name{host, base})
+	add := func(n name) {
+		if !seen[n.host] && !n.host.Private() {
+			seen[n.host], all = true, append(all, n)
 		}
 	}
 	for _, base := range s.BaseDomains() {
-		add("*."+base, base == s.Domain)
-		add(base, base == s.Domain)
+		add(name{host: "*." + base, base: base == s.Domain})
+		add(name{host: base, base: base == s.Domain})
 	}
-	add(s.PublicHost(), false)
+	add(name{host: s.PublicHost()})
 	for d := range st.Domains() {
-		add(d.Host, false)
+		_, adopted := slices.BinarySearch(s.AdoptedNames, d.Host)
+		add(name{host: d.Host, unproven: !adopted})
 	}
 	return all
 }
@@ -117,6 +133,8 @@ func planFor(n name, found dnsprovider.Host, t targets) (p plan) {
 		return plan{problem: fmt.Sprintf("it points to %s, which is not the address of a router, so paas does not change it", foreign[0])}
 	case found.Indirect || len(own) == 0 && !n.base:
 		return plan{}
+	case n.unproven && !t.spansRouters(own):
+		return plan{problem: "it points to only one router; add a record for a second one, and paas will maintain it"}
 	}
 	p.adopted = true
 	for _, inFamily := range []func(netip.Addr) bool{netip.Addr.Is4, netip.Addr.Is6} {

@@ -25,7 +25,9 @@ func ips(text string) (all []netip.Addr) {
 }
 
 func TestPlans(t *testing.T) {
-	base, custom := name{"apps.example.com", true}, name{"shop.example.com", false}
+	base, custom := name{host: "apps.example.com", base: true}, name{host: "shop.example.com"}
+	unproven := name{host: "h1.example.com", unproven: true}
+	nodes := map[netip.Addr]cluster.NodeID{ips("1")[0]: "h1", ips("a")[0]: "h1", ips("2")[0]: "h2"}
 	for title, c := range map[string]struct {
 		name                           name
 		found, stable, fresh, draining string
@@ -35,6 +37,8 @@ func TestPlans(t *testing.T) {
 		"a new cluster":          {name: base, fresh: "12", add: "12"},
 		"a new custom domain":    {name: custom, stable: "12"},
 		"an adopted domain":      {name: custom, found: "1", stable: "12", add: "2"},
+		"the name of a node":     {name: unproven, found: "13a", stable: "12a", problem: "only one router"},
+		"two routers":            {name: unproven, found: "12", stable: "1a", add: "a", remove: "2"},
 		"a lost router":          {name: base, found: "123", stable: "13", remove: "2"},
 		"a router returns":       {name: base, found: "13", stable: "13", fresh: "2"},
 		"a router was restarted": {name: base, found: "123", stable: "13", fresh: "2"},
@@ -48,7 +52,7 @@ func TestPlans(t *testing.T) {
 		"a move to elsewhere":    {name: base, found: "129", stable: "13", remove: "2", problem: "also points to"},
 	} {
 		p := planFor(c.name, dnsprovider.Host{IPs: ips(c.found), TTL: 60},
-			targets{stable: ips(c.stable), fresh: ips(c.fresh), draining: ips(c.draining), own: ips("123a")})
+			targets{stable: ips(c.stable), fresh: ips(c.fresh), draining: ips(c.draining), own: ips("123a"), nodes: nodes})
 		if !slices.Equal(p.add, ips(c.add)) || !slices.Equal(p.remove, ips(c.remove)) ||
 			!strings.Contains(p.problem, c.problem) || (p.problem == "") != (c.problem == "") {
 			t.Errorf("%s: %+v", title, p)
@@ -59,11 +63,11 @@ func TestPlans(t *testing.T) {
 func TestAliasesAndLongTTLs(t *testing.T) {
 	all := targets{stable: ips("12"), own: ips("12")}
 	for host, problem := range map[cluster.Hostname]bool{"apps.example.com": true, "*.apps.example.com": false} {
-		if p := planFor(name{host, true}, dnsprovider.Host{IPs: ips("1"), Indirect: true}, all); p.adopted || p.add != nil || (p.problem != "") != problem {
+		if p := planFor(name{host: host, base: true}, dnsprovider.Host{IPs: ips("1"), Indirect: true}, all); p.adopted || p.add != nil || (p.problem != "") != problem {
 			t.Errorf("%s: %+v", host, p)
 		}
 	}
-	if p := planFor(name{"shop.example.com", false}, dnsprovider.Host{IPs: ips("1"), TTL: 3600}, all); len(p.add) != 1 || !strings.Contains(p.problem, "3600") {
+	if p := planFor(name{host: "shop.example.com"}, dnsprovider.Host{IPs: ips("1"), TTL: 3600}, all); len(p.add) != 1 || !strings.Contains(p.problem, "3600") {
 		t.Errorf("%+v", p)
 	}
 }
@@ -84,7 +88,7 @@ func TestPlanEmptiesNoSetAndTouchesOnlyItsOwn(t *testing.T) {
 				found = append(found, ip)
 			}
 		}
-		n := name{"apps.example.com", rapid.Bool().Draw(t, "base")}
+		n := name{host: "apps.example.com", base: rapid.Bool().Draw(t, "base")}
 		p := planFor(n, dnsprovider.Host{IPs: found}, all)
 		after := sorted(without(slices.Concat(found, p.add), p.remove))
 		for _, inFamily := range []func(netip.Addr) bool{netip.Addr.Is4, netip.Addr.Is6} {

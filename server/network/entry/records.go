@@ -162,7 +162,11 @@ func (k *recordKeeper) update(ctx context.Context, n name, v *visit) error {
 	t, _ := targetsOf(st, time.Now())
 	p := planFor(n, found, t)
 	v.targets, v.adopted, v.own, v.problem = t.key(), p.adopted, p.own, p.problem
-	if err := k.publish(ctx, st, slices.Concat(publishedIn(st), p.own)); err != nil {
+	adopted := st.Settings().AdoptedNames
+	if n.unproven && p.adopted {
+		adopted = append(slices.Clone(adopted), n.host)
+	}
+	if err := k.publish(ctx, st, slices.Concat(publishedIn(st), p.own), adopted); err != nil {
 		return err
 	}
 	if err := k.apply(ctx, account, v.zone, n.host, p); err != nil {
@@ -210,7 +214,8 @@ func (k *recordKeeper) forget(ctx context.Context, st *cluster.State, names []na
 	if !certain {
 		return
 	}
-	if err := k.publish(ctx, st, used); err != nil && ctx.Err() == nil {
+	adopted := slices.DeleteFunc(slices.Clone(st.Settings().AdoptedNames), func(h cluster.Hostname) bool { return !current[h].adopted })
+	if err := k.publish(ctx, st, used, adopted); err != nil && ctx.Err() == nil {
 		k.Log.Warn("published addresses not updated; will retry", "err", err)
 	}
 }
@@ -219,12 +224,12 @@ func publishedIn(st *cluster.State) []netip.Addr {
 	return setting.IPs(strings.Join(st.Settings().PublishedIPs, ","))
 }
 
-// publish stores the addresses whose records paas may remove.
-func (k *recordKeeper) publish(ctx context.Context, st *cluster.State, ips []netip.Addr) error {
-	if ips = sorted(ips); slices.Equal(ips, sorted(publishedIn(st))) {
+// publish stores the addresses whose records paas may remove, and the custom domains that it has adopted.
+func (k *recordKeeper) publish(ctx context.Context, st *cluster.State, ips []netip.Addr, adopted []cluster.Hostname) error {
+	if ips = sorted(ips); slices.Equal(ips, sorted(publishedIn(st))) && slices.Equal(adopted, st.Settings().AdoptedNames) {
 		return nil
 	}
-	_, err := k.Store.Propose(ctx, command.NotePublishedIPs{By: control.Platform(), IPs: texts(ips)})
+	_, err := k.Store.Propose(ctx, command.NoteDNSRecords{By: control.Platform(), IPs: texts(ips), Names: adopted})
 	return err
 }
 

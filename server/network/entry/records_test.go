@@ -84,7 +84,7 @@ func nodeID(i int) cluster.NodeID { return cluster.NodeID(fmt.Sprintf("%016d", i
 func withBed(t *testing.T, test func(b *bed)) {
 	synctest.Test(t, func(t *testing.T) {
 		p, by := controltest.New(t), control.Platform()
-		z := &fakeZone{t: t, records: map[string][]netip.Addr{"shop.example.com": ips("2"), "blog.example.com": ips("9")}}
+		z := &fakeZone{t: t, records: map[string][]netip.Addr{"shop.example.com": ips("12"), "blog.example.com": ips("9")}}
 		b := &bed{fakeZone: z, Manager: New(p, Config{Routers: func() map[cluster.NodeID]cluster.RouterStatus { return nil },
 			OpenDNS: func(*cluster.DNSAccount, *dnsprovider.Limiter) (dnsprovider.Account, error) { return z, nil }})}
 		for i := 1; i <= 3; i++ {
@@ -106,7 +106,7 @@ func withBed(t *testing.T, test func(b *bed)) {
 		}
 		b.restart()
 		defer func() { stop() }()
-		b.want(2*time.Minute, map[string]string{wildcard: "", "shop.example.com": "2"}) // nobody has asked yet
+		b.want(2*time.Minute, map[string]string{wildcard: "", "shop.example.com": "12"}) // nobody has asked yet
 		b.set(setting.On)
 		test(b)
 	})
@@ -162,6 +162,7 @@ func TestRecordsFollowTheRouters(t *testing.T) {
 			b.mark(i, cluster.NodeDown)
 			b.wantAll(time.Second, []string{"23", "3", "3"}[i-1])
 		}
+		b.restart() // a new leader must know that it has adopted a name with one address
 		b.mark(1, cluster.NodeUp)
 		b.wantAll(time.Second, "1")
 		b.set("")
@@ -186,15 +187,15 @@ func TestNewLeaderRemovesAnAddressThatNoNodeHas(t *testing.T) {
 		})
 		b.restart()
 		b.wantAll(time.Second, "124")
-		b.locked(func() { b.records["mail.example.com"] = ips("3") }) // the address now belongs to another machine
-		b.want(time.Hour, map[string]string{"mail.example.com": "3"})
+		b.locked(func() { b.records["shop.example.com"] = ips("3") }) // the address now belongs to another machine
+		b.want(time.Hour, map[string]string{"shop.example.com": "3"})
 	})
 }
 
 func TestChangesByOthersAreFoundWithinTheQuota(t *testing.T) {
 	withBed(t, func(b *bed) {
 		b.wantAll(time.Second, "123")
-		b.locked(func() { b.records[wildcard], b.records["blog.example.com"], b.requests = ips("1"), ips("3"), 0 })
+		b.locked(func() { b.records[wildcard], b.records["blog.example.com"], b.requests = ips("1"), ips("13"), 0 })
 		b.want(recheckInterval+2*time.Minute, map[string]string{wildcard: "123", "blog.example.com": "123"})
 		b.locked(func() {
 			if b.requests > 15 {
