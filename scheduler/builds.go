@@ -20,8 +20,7 @@ func BuildNodes(s *cluster.State, leader cluster.NodeID, arch string, usable fun
 			continue
 		}
 		// A node below LevelOrigins would build every app by the first version of the detection.
-		level := s.Settings().FeatureLevel
-		open := n.OpenForBuilds() && level >= cluster.LevelBuildNodes && n.FeatureLevel >= min(level, cluster.LevelOrigins)
+		open := n.OpenForBuilds() && s.Supports(cluster.LevelBuildNodes) && (n.Supports(cluster.LevelOrigins) || !s.Supports(cluster.LevelOrigins))
 		group := others
 		switch {
 		case open && n.IsBuildNode():

@@ -78,8 +78,7 @@ func (s *Server) assemble(c Config, began time.Time) error {
 	entries := entry.New(p, entry.Config{Routers: s.fleet.RouterStatuses, OpenDNS: domains.OpenDNS})
 	return s.mount(c, sessions, s.join(append([]control.Part{
 		s.clusterPart(s.backups, entries),
-		s.settings.Part(),
-		s.fleet.Part(),
+		s.settings.Part(), s.fleet.Part(),
 		nodecheck.New(p, nodecheck.Config{CheckHost: sessions.CheckHost}).Part(),
 		s.auth.Part(),
 		domains.Part(), entries.Part(),

@@ -66,6 +66,10 @@ var (
 		"Apps.FixedKey":         "NewKey gives the next app another key",
 		"Allocations.StartedAs": "the container's environment",
 		"Apps.Links.Host":       "linked apps keep their URL, and Link.To says where it leads",
+		"Relink.Link.Host":      "it selects one of the app's present links, by Apps.Links.Host",
+		"Relink.Before.Host":    "likewise",
+		"Relink.Link.To":        "only the variables of that link are read",
+		"Relink.Before.To":      "likewise",
 		"Domains.Host":          "a custom domain, which nameFree checks",
 	}
 	keptByRename = map[string]string{

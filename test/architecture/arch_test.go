@@ -544,6 +544,8 @@ var programs = map[string]string{
 	"agent/carrier/client.go":                    "this program, as the carrier of links",
 	"agent/engine/firewall_ipv6.go":              "ip6tables, with fixed arguments",
 	"agent/engine/firewall_shortcuts.go":         "iptables, for one rule in the chain that Docker leaves to its users",
+	"agent/floating/host.go":                     "the hook that root has named, with an IP address",
+	"cli/host/entry.go":                          "nothing; it checks that the hook is a program",
 	"agent/hostfirewall/detect.go":               "the tools of firewalls, to list their rules",
 	"server/git/githost/git.go":                  "git's own http-backend",
 	"server/git/program.go":                      "git, on repositories of ours",
