@@ -108,7 +108,7 @@ func (p *pass) nextToStop(n *need) (next *replica, later bool) {
 	ending, coming := g.ending(), g.placed > 0
 	var old []*replica
 	for _, r := range g.replicas {
-		coming = coming || r.sound() && !r.ready
+		coming = coming || r.sound() && !r.ready || p.freesRoom(g, r)
 		if r.present() && !r.fresh && g.slot(r) != nil && p.fitsAfter(g, r) {
 			old = append(old, r)
 		}
@@ -124,6 +124,13 @@ func (p *pass) nextToStop(n *need) (next *replica, later bool) {
 		return nil, true
 	}
 	return r, false
+}
+
+// freesRoom reports whether r is a stopping duplicate whose place another replica of g can take, so that no old one has to
+// stop for that.
+func (p *pass) freesRoom(g *group, r *replica) bool {
+	s := g.slot(r)
+	return r.fresh && !r.running() && !r.lost() && r.a.Live() && s != nil && s.keeper != nil && s.keeper != r && p.fitsAfter(g, r)
 }
 
 // canSpare reports whether enough other replicas run without r, and are ready if r is.

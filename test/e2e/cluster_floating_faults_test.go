@@ -199,7 +199,9 @@ func (f *fleet) loseEachHolder(limit time.Duration, repair func()) {
 			}
 			f.bed.must(f.t, "heal")
 			repair()
-			traffic.stopButFor(f.t, func(x failure) bool { return x.began.Before(began.Add(limit)) })
+			traffic.stopButFor(f.t, func(x failure) bool { // the next holder resets the connections that were open
+				return x.began.Before(began.Add(limit)) || strings.Contains(x.text, ", kept ") && strings.HasSuffix(x.text, "reset by peer")
+			})
 			f.exports(time.Minute)
 			f.allUp(time.Minute)
 		}
