@@ -161,7 +161,7 @@ func (a *Agent) newCalls() *calls.Handler {
 		EngineUsage: a.config.EngineUsage,
 	}
 	if a.router != nil {
-		c.Router = a.router
+		c.Router, c.CheckFloating = a.router, a.keeper.Check
 	}
 	return calls.New(c)
 }

@@ -71,7 +71,7 @@ var appCodes = []codeHelp{
 	{"certificate_needed", "The change would leave domains without a certificate.", "Upload a replacement first: `paas certs add CERT KEY`"},
 	{"dns_account dns_provider dns_secret dns_server key_id", "The DNS provider account is missing or invalid.",
 		"Configure it with `paas certs dns set PROVIDER`. For the supported providers, see: `paas help certs dns set`"},
-	{"failover_address", "No router holds the floating address.", "See why each router cannot: `paas cluster status`"},
+	{"failover_address", "No router holds the floating address, or none could hold a new one.", "See why each router cannot: `paas cluster status`"},
 	{"volume volume_name volume_id", "The volume was not found, or its name is invalid.", "List the volumes: `paas volumes -a APP`"},
 	{"volume_exists volume_limit", "The app already has a volume with this name, or has reached the maximum number of volumes.",
 		"List the volumes: `paas volumes -a APP`"},

@@ -49,6 +49,8 @@ var defaultAlertRules = []AlertRule{
 		Summary: "only {{value}} servers are up: the cluster loses quorum if one more fails"},
 	{Name: AlertRedundancyLost, Severity: SeverityWarning, For: 10 * time.Minute, Query: `paas_redundancy_lost == 1`,
 		Summary: "the cluster no longer survives the loss of every single {{loss}}; see: paas cluster what-if"},
+	{Name: alertFloatingUnheld, Severity: SeverityCritical, For: 30 * time.Second, Query: `paas_floating_address_held == 0`,
+		Summary: "no router holds the floating address; see: paas cluster status"},
 	{Name: "replicas-missing", Severity: SeverityCritical, For: 5 * time.Minute,
 		Query:   `paas_app_instances_wanted - on (app, process) paas_app_instances{state="healthy"} > 0`,
 		Summary: "{{value}} replicas of {{app}}'s {{process}} are missing"},
@@ -205,6 +207,9 @@ func (s *State) AlertRules() []AlertRule {
 	}
 	if !s.Supports(LevelHangs) {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertNotResponding })
+	}
+	if !s.Supports(LevelEntry) {
+		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertFloatingUnheld })
 	}
 	if !s.Supports(levelUpdates) {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertImageOutdated })

@@ -2,9 +2,11 @@ package cluster
 
 import "net/netip"
 
+const alertFloatingUnheld AlertName = "floating-address-lost"
+
 // RouterEntry is a router's part in the ways by which visitors reach the cluster.
 type RouterEntry struct {
-	// Holds is set while it has the floating address, and Eligible while it could take it over.
+	// Holds is set while it has the floating address and has announced it, and Eligible while it could take it over.
 	Holds    bool `json:"holds,omitempty"`
 	Eligible bool `json:"eligible,omitempty"`
 	// Problem explains why it cannot hold or announce the floating address.
@@ -39,6 +41,21 @@ func (n *Node) VisitorIPs() (all []netip.Addr) {
 	}
 	if at, err := netip.ParseAddrPort(n.Address); err == nil && all == nil && at.Addr().IsGlobalUnicast() {
 		all = append(all, at.Addr().Unmap())
+	}
+	return all
+}
+
+// maxFloatingCandidates limits the routers that elect the holder of the floating address. Each is connected to all others.
+const maxFloatingCandidates = 9
+
+// FloatingCandidates returns the routers that may hold the floating address. Servers come first.
+func (r *Roster) FloatingCandidates() (all []NodeID) {
+	for _, servers := range []bool{true, false} {
+		for _, m := range r.Members {
+			if m.Router && m.Server == servers && len(all) < maxFloatingCandidates {
+				all = append(all, m.ID)
+			}
+		}
 	}
 	return all
 }

@@ -193,7 +193,7 @@ func (s *sim) makesRoom(app *cluster.App, t cluster.ProcessType, p *cluster.Plan
 	}
 	ends, up := 0, 0
 	for a := range s.state.AllocationsOf(app.Name) {
-		if a.Type != t || !s.asked(a) {
+		if a.Type != t || !s.asked(a) || gone[a.ID] && s.superseded(a, gone) {
 			continue
 		}
 		up++
@@ -469,4 +469,11 @@ func (s *sim) uneven(app cluster.AppName, t cluster.ProcessType) string {
 		}
 	}
 	return ""
+}
+
+// superseded reports whether another replica keeps serving in the slot of a, so that the end of a costs nothing.
+func (s *sim) superseded(a *cluster.Allocation, gone leaving) bool {
+	return slices.ContainsFunc(slices.Collect(s.state.AllocationsOf(a.App)), func(b *cluster.Allocation) bool {
+		return b.Instance() == a.Instance() && !gone[b.ID] && s.serving(b)
+	})
 }

@@ -18,21 +18,25 @@ const renewCheck = time.Minute
 func (s *Server) renew(ctx context.Context) error {
 	for ctx.Err() == nil {
 		floating := setting.Floating(s.Store.State())
-		wanted := sans{ips: slices.Clone(s.sans.ips), names: s.sans.names}
-		for _, ip := range setting.IPs(floating) {
-			wanted.ips = append(wanted.ips, ip.AsSlice())
-		}
-		if n := s.node.Load(); n.NeedsRenewal(time.Now()) || !wanted.in(n) {
-			if fresh, err := s.trust.issueNode(s.layout, n.ID, wanted, time.Now()); err != nil {
-				s.Log.Error("certificate was not renewed", "err", err)
-			} else {
-				s.node.Store(fresh)
-				s.Log.Info("certificate renewed", "until", fresh.NotAfter())
-			}
-		}
+		s.renewIfDue(floating)
 		waiting, cancel := context.WithTimeout(ctx, renewCheck)
 		_ = s.Until(waiting, func(st *cluster.State) (bool, error) { return setting.Floating(st) != floating, nil })
 		cancel()
 	}
 	return nil
+}
+
+func (s *Server) renewIfDue(floating string) {
+	wanted := sans{ips: slices.Clone(s.sans.ips), names: s.sans.names}
+	for _, ip := range setting.IPs(floating) {
+		wanted.ips = append(wanted.ips, ip.AsSlice())
+	}
+	if n := s.node.Load(); n.NeedsRenewal(time.Now()) || !wanted.in(n) {
+		if fresh, err := s.trust.issueNode(s.layout, n.ID, wanted, time.Now()); err != nil {
+			s.Log.Error("certificate was not renewed", "err", err)
+		} else {
+			s.node.Store(fresh)
+			s.Log.Info("certificate renewed", "until", fresh.NotAfter())
+		}
+	}
 }

@@ -75,7 +75,7 @@ func (s *Server) assemble(c Config, began time.Time) error {
 	if err != nil {
 		return err
 	}
-	entries := entry.New(p, entry.Config{Routers: s.fleet.RouterStatuses, OpenDNS: domains.OpenDNS})
+	entries := s.assembleEntry(domains, sessions)
 	return s.mount(c, sessions, s.join(append([]control.Part{
 		s.clusterPart(s.backups, entries),
 		s.settings.Part(), s.fleet.Part(),
@@ -143,6 +143,14 @@ func (s *Server) assembleNodes(c Config) (domains *certs.Manager, sessions *mesh
 	return domains, sessions, nil
 }
 
+// assembleEntry builds the ways in which visitors reach the routers.
+func (s *Server) assembleEntry(domains *certs.Manager, sessions *mesh.SessionServer) *entry.Manager {
+	m := entry.New(s.Plane, entry.Config{Routers: s.fleet.RouterStatuses, CheckFloating: sessions.CheckFloating, OpenDNS: domains.OpenDNS})
+	s.settings.CheckFloatingWith(m.CheckFloating)
+	s.HoldsFloating = s.fleet.HoldsFloating
+	return m
+}
+
 // clusterPart returns this package's own features: membership, status and backups of the state.
 func (s *Server) clusterPart(data *backups.Manager, entries *entry.Manager) control.Part {
 	state := &saver{Plane: s.Plane, images: s.images, git: s.git, trust: s.trust, layout: s.layout}
@@ -182,7 +190,7 @@ func (s *Server) join(parts ...control.Part) (services api.Services) {
 // mount puts the API and the dashboard behind the listener.
 func (s *Server) mount(c Config, sessions *mesh.SessionServer, services api.Services) error {
 	handler, routes, err := api.NewHandler(api.HandlerConfig{
-		Services: withTasks(services, s.tasks.Perform), Authenticate: s.auth.Authenticate, Called: s.CurrentName, Servers: s.ServerAddresses,
+		Services: withTasks(services, s.tasks.Perform), Authenticate: s.auth.Authenticate, Called: s.CurrentName, Servers: s.ClientAddresses,
 		Git: s.git, Prometheus: s.observer.Metrics(), Exposition: s.observer.Exposition(),
 		Version: c.Version, Logger: c.Logger,
 	})

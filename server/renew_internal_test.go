@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"paas/identity"
-	"paas/internal/testutil/fixture"
 	"paas/server/control"
 )
 
@@ -23,13 +22,18 @@ func TestCertificateIsRenewed(t *testing.T) {
 		}
 		s := &Server{Plane: &control.Plane{Log: slog.New(slog.DiscardHandler)}, layout: l, trust: trust}
 		s.node.Store(trust.node)
-		stop := fixture.Start(t, s.renew)
-		time.Sleep(19 * 24 * time.Hour)
+		pass := func(days int) {
+			for range days {
+				time.Sleep(24 * time.Hour)
+				s.renewIfDue("")
+			}
+		}
+		pass(19)
 		if s.Node() != trust.node {
 			t.Errorf("renewed after 19 of 30 days")
 		}
 		for range 3 { // each is renewed by the same rule
-			time.Sleep(21 * 24 * time.Hour)
+			pass(21)
 			if left := time.Until(s.Node().NotAfter()); left < 9*24*time.Hour {
 				t.Errorf("after %s the certificate is good for %s", time.Since(began), left)
 			}
@@ -38,6 +42,9 @@ func TestCertificateIsRenewed(t *testing.T) {
 		if err != nil || !saved.NotAfter().Equal(s.Node().NotAfter()) || saved.ID != trust.node.ID {
 			t.Errorf("saved: %v until %s, want %s: %v", saved, saved.NotAfter(), s.Node().NotAfter(), err)
 		}
-		stop()
+		s.renewIfDue("10.0.0.100")
+		if err := s.Node().ServerConfig().Certificates[0].Leaf.VerifyHostname("10.0.0.100"); err != nil {
+			t.Error(err)
+		}
 	})
 }

@@ -29,7 +29,8 @@ type Config struct {
 	Logs           *logs.Collector // nil keeps no logs of one-off commands
 	Guard          *pressure.Guard // may be nil
 	Host           mesh.HostChecker
-	Router         RouterCache // nil without a router
+	Router         RouterCache                                       // nil without a router
+	CheckFloating  func(ctx context.Context, addresses string) error // nil without a router
 	// EngineUsage is nil on a server, which measures its engine itself.
 	EngineUsage func(context.Context) (mesh.EngineUsage, error)
 }
@@ -90,4 +91,15 @@ func terminalError(what string, err error) error {
 			Because("its image was not found on the node or in the registry").Wrap(err)
 	}
 	return cluster.Errorf(cluster.KindInvalid, "command", "cannot %s", what).Because("%s", oneLine(err.Error())).Wrap(err)
+}
+
+func (c *Handler) CheckFloating(ctx context.Context, addresses string) string {
+	err := error(errNoRouter)
+	if c.config.CheckFloating != nil {
+		err = c.config.CheckFloating(ctx, addresses)
+	}
+	if err != nil {
+		return err.Error()
+	}
+	return ""
 }

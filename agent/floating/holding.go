@@ -195,13 +195,13 @@ func (t *term) remove(l link) {
 	}
 }
 
-// leave ends the term's use of the link, after its goroutines have returned.
-func (t *term) leave(keep bool) {
+// leave ends the term's use of the link, after its goroutines have returned. The host keeps the addresses for rest.
+func (t *term) leave(rest time.Duration) {
 	if t.link == nil {
 		return
 	}
 	defer t.link.close()
-	if !keep || t.link.assign(longLease) != nil {
+	if rest == 0 || t.link.assign(rest) != nil {
 		t.remove(t.link)
 	}
 }

@@ -84,6 +84,8 @@ func (h *host) add(ip netip.Addr) error {
 		if a.device == nil {
 			return errors.New("this host has no network interface with an address")
 		}
+	case slices.ContainsFunc(assigned, func(x assignment) bool { return isReserved(x.prefix, ip) }):
+		return fmt.Errorf("%s is the address of a network or its broadcast, not of a host", ip)
 	case a.device == nil || len(a.device.HardwareAddr) != macBytes:
 		return fmt.Errorf("%s is not on a local network of this host; for a cloud's floating IP, set --floating-hook", ip)
 	case ip.Is4():
@@ -96,6 +98,11 @@ func (h *host) add(ip netip.Addr) error {
 	}
 	h.addresses = append(h.addresses, a)
 	return nil
+}
+
+// isReserved reports whether ip is the first address of a subnet, or the last of an IPv4 subnet.
+func isReserved(subnet netip.Prefix, ip netip.Addr) bool {
+	return subnet.Contains(ip) && subnet.Bits() < ip.BitLen()-1 && (ip == subnet.Masked().Addr() || ip.Is4() && !subnet.Contains(ip.Next()))
 }
 
 // deviceFor returns the first interface with a matching address of its own that leads out of the host, or nil.
@@ -178,7 +185,7 @@ func runHook(ctx context.Context, program string, ip netip.Addr) error {
 		err = fmt.Errorf("it took longer than %s", hookTime)
 	}
 	// The output may have credentials, so it goes only to this node's log.
-	return &hookError{fmt.Errorf("%s %s failed: %w", program, ip, err), format.Excerpt(string(output), 500)}
+	return &hookError{fmt.Errorf("%s %s failed: %w; the node's log has its output", program, ip, err), format.Excerpt(string(output), 500)}
 }
 
 // hookError is a failed run of the hook.

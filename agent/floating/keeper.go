@@ -3,7 +3,6 @@ package floating
 import (
 	"cmp"
 	"context"
-	"errors"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -17,8 +16,8 @@ import (
 )
 
 const (
-	// maxCandidates limits the routers that take part, each of which is connected to all others.
-	maxCandidates = 9
+	// drainDelay lets the response to the command that drains the holder leave before the address does.
+	drainDelay = time.Second
 	// maxHandover limits Withdraw, which takes that long only while a hook runs.
 	maxHandover = 10 * time.Second
 )
@@ -129,22 +128,11 @@ func (k *Keeper) Run(ctx context.Context) error {
 	return nil
 }
 
-// candidates returns the other routers that take part, and whether self does. Servers come first.
+// candidates returns the other routers that take part, and whether self does.
 func candidates(r *cluster.Roster, self cluster.NodeID) (others []cluster.NodeID, included bool) {
-	n := 0
-	for _, servers := range []bool{true, false} {
-		for _, m := range r.Members {
-			if !m.Router || m.Server != servers || n == maxCandidates {
-				continue
-			}
-			if n++; m.ID == self {
-				included = true
-			} else {
-				others = append(others, m.ID)
-			}
-		}
-	}
-	return others, included
+	all := r.FloatingCandidates()
+	included = slices.Contains(all, self)
+	return slices.DeleteFunc(all, func(id cluster.NodeID) bool { return id == self }), included
 }
 
 // term is the work of a Keeper for one value of the setting. Only the goroutine of run uses its fields; the others send
@@ -160,6 +148,8 @@ type term struct {
 	others   []cluster.NodeID
 	included bool
 	followed map[cluster.NodeID]context.CancelFunc
+	// undrainedAt is the last step at which the node was not draining.
+	undrainedAt time.Time
 
 	network
 }
@@ -184,11 +174,17 @@ func (t *term) run(parent context.Context) {
 		case <-ctx.Done():
 		}
 	}
-	// Without a successor, visitors should wait at this host while paas restarts.
-	keep := parent.Err() != nil && t.endLease != nil && (t.config.Hook != "" || !t.election.hasSuccessor(t.others, time.Now()))
+	var rest time.Duration
+	switch {
+	case t.endLease == nil:
+	case parent.Err() == nil: // the response to the change of the setting may still need the address
+		rest = lease
+	case t.config.Hook != "" || !t.election.hasSuccessor(t.others, time.Now()): // visitors should wait here while paas restarts
+		rest = longLease
+	}
 	cancel()
 	t.work.Wait()
-	t.leave(keep)
+	t.leave(rest)
 }
 
 // tell passes news to the goroutine of run.
@@ -218,9 +214,9 @@ func (t *term) step(ctx context.Context, stopping, due bool) {
 	t.settleLease(own, now)
 	a.Routed = t.routed
 	if t.election.blocked {
-		problem = cmp.Or(problem, errors.New("another host responds for the address: "+t.rival))
+		problem = cmp.Or(problem, rivalError(t.rival))
 	}
-	status := cluster.RouterEntry{Holds: a.Holds, Eligible: own > unfit && !t.election.blocked}
+	status := cluster.RouterEntry{Holds: a.Routed, Eligible: own > unfit && !t.election.blocked && t.hookPenalty.IsZero()}
 	if problem != nil {
 		status.Problem = problem.Error()
 	}
@@ -243,8 +239,11 @@ func (t *term) fitness(ctx context.Context, stopping bool, now time.Time) (fitne
 		return unfit, err
 	}
 	self, _ := t.roster.Member(t.config.Node)
+	if !self.Draining {
+		t.undrainedAt = now
+	}
 	switch {
-	case stopping || self.Draining || now.Before(t.hookPenalty):
+	case stopping || now.Sub(t.undrainedAt) >= drainDelay || now.Before(t.hookPenalty):
 		return reluctant, t.hookFailure
 	case self.Server && t.hookPenalty.IsZero(): // with a hook that has never worked, it must displace nobody
 		return fitServer, t.hookFailure

@@ -175,7 +175,7 @@ func TestAddressFollowsTheSettingTheRosterAndTheLink(t *testing.T) {
 			c.roster = &cluster.Roster{Members: slices.Clone(c.roster.Members)}
 			c.roster.Members[slices.Index(c.hosts, first)].Draining = true
 		})
-		second := c.holder(t, 3*time.Second)
+		second := c.holder(t, 4*time.Second)
 		c.locked(func() { second.down = true })
 		third := c.holder(t, 3*time.Second)
 		if first == second || third == first || third == second || !strings.Contains(second.Status().Problem, "eth0 is down") {
@@ -188,7 +188,7 @@ func TestAddressFollowsTheSettingTheRosterAndTheLink(t *testing.T) {
 			for _, h := range c.hosts {
 				h.SetAddresses(list)
 			}
-			if h := c.holder(t, 5*time.Second); (h == nil) != (list == "") || h != nil && len(h.ips) != 2 {
+			if h := c.holder(t, 8*time.Second); (h == nil) != (list == "") || h != nil && len(h.ips) != 2 {
 				t.Errorf("with %q, the holder is %v", list, h)
 			}
 		}
@@ -225,13 +225,40 @@ func TestServerWhoseHookFailsDisplacesNoAgent(t *testing.T) {
 	})
 }
 
+func TestNoRouterReportsAnAddressThatNoHookHasRouted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCloud(t, 3)
+		c.locked(func() {
+			for _, h := range c.hosts {
+				h.hookError = errors.New("the API is down")
+			}
+		})
+		time.Sleep(time.Minute)
+		for _, h := range c.hosts {
+			if got := h.Status(); got != (cluster.RouterEntry{Problem: "the API is down"}) {
+				t.Errorf("%s reports %+v", h.id, got)
+			}
+		}
+	})
+}
+
+func TestReservedAddresses(t *testing.T) {
+	for text, want := range map[string]bool{"10.0.0.1/24 10.0.0.0": true, "10.0.0.1/24 10.0.0.255": true, "10.0.0.1/23 10.0.0.255": false,
+		"10.0.0.1/31 10.0.0.0": false, "10.0.1.1/24 10.0.0.255": false, "fd00::1/64 fd00::": true, "fd00::1/120 fd00::ff": false} {
+		subnet, ip, _ := strings.Cut(text, " ")
+		if isReserved(netip.MustParsePrefix(subnet), netip.MustParseAddr(ip)) != want {
+			t.Errorf("%s: want %t", text, want)
+		}
+	}
+}
+
 func TestHookGetsTheAddressAndItsOutputStaysOnTheNode(t *testing.T) {
 	hook := filepath.Join(t.TempDir(), "hook")
 	if err := os.WriteFile(hook, []byte("#!/bin/sh\necho \"token for $1\"\nexit 3\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	err := runHook(t.Context(), hook, netip.MustParseAddr("203.0.113.5"))
-	if err == nil || err.Error() != hook+" 203.0.113.5 failed: exit status 3" || outputOf(err) != "token for 203.0.113.5" {
+	if err == nil || err.Error() != hook+" 203.0.113.5 failed: exit status 3; the node's log has its output" || outputOf(err) != "token for 203.0.113.5" {
 		t.Errorf("got %v with output %q", err, outputOf(err))
 	}
 }

@@ -210,6 +210,7 @@ func (s *AgentSession) run(ctx context.Context, desired func(Desired)) error {
 		}
 		addAdoptionMethods(methods, s.calls)
 		addHostCheckMethod(methods, s.calls)
+		addFloatingMethod(methods, s.calls)
 		addDiskMethods(methods, s.calls)
 		if s.volume != nil {
 			methods["volume"], methods["volume.files"] = attached(s.volume), attached(s.volume)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cli/apps"
 	"paas/cli/command"
 	"paas/cli/display"
@@ -34,7 +35,11 @@ func drainNode(ctx context.Context, in *command.Invocation) error {
 			Hint: "see: paas nodes info " + n.Name + "\ncancel it: paas nodes uncordon " + n.Name}
 	}
 	if err := in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
-		return in.Client.WatchDrain(ctx, string(n.ID), report)
+		err := in.Client.WatchDrain(ctx, string(n.ID), report)
+		if rest.LostConnection(err) { // the node may have handed over the address of this connection
+			err = in.Client.WatchDrain(ctx, string(n.ID), report)
+		}
+		return err
 	}); err != nil {
 		return err
 	}

@@ -100,6 +100,7 @@ const (
 	RaftIndex            = "paas_raft_applied_index"
 	Servers              = "paas_servers"
 	ServersUp            = "paas_servers_up"
+	FloatingHeld         = "paas_floating_address_held"
 	RedundancyLost       = "paas_redundancy_lost"
 
 	StoreSeries        = "paas_metrics_series"
@@ -209,6 +210,7 @@ var metrics = []Metric{
 	{RaftIndex, "counter", "Raft log entries applied by the server"},
 	{Servers, "gauge", "Number of voting servers"},
 	{ServersUp, "gauge", "Number of voting servers that are up"},
+	{FloatingHeld, "gauge", "1 if a router holds the floating address, else 0"},
 	{RedundancyLost, "gauge", "1 if the cluster could once lose any node or zone (label loss) and no longer can; 0 while it can"},
 
 	{StoreSeries, "gauge", "Series in the memory of a server's metrics store"},

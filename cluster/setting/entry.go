@@ -42,8 +42,14 @@ func IPs(list string) (all []netip.Addr) {
 }
 
 func parseFloating(text string) (string, error) {
+	if text == "off" || text == "none" {
+		return "", nil
+	}
 	var all []netip.Addr
 	for _, word := range Split(text) {
+		if subnet, err := netip.ParsePrefix(word); err == nil {
+			return "", fmt.Errorf("it must be an address without a prefix length, such as %s", subnet.Addr())
+		}
 		ip, err := netip.ParseAddr(word)
 		if ip = ip.Unmap(); err != nil || !ip.IsGlobalUnicast() || ip.Zone() != "" {
 			return "", fmt.Errorf("%s is not the IP address of a host", cluster.Quote(word))

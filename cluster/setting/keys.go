@@ -134,7 +134,7 @@ func (k Key) Parse(text string) (value string, err error) {
 	}
 	if err != nil {
 		return "", cluster.Invalid("cluster_setting", "the value of %s is not valid", k.Name).Because("%v", err).
-			WithFix("for example", "paas settings set %s=%s", k.Name, k.Example)
+			WithFix("use a value such as "+k.Example, "paas settings set %s=%s", k.Name, k.Example)
 	}
 	return value, nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"paas/cluster"
+	"paas/cluster/setting"
 	"paas/store"
 )
 
@@ -58,6 +59,15 @@ func (p *Plane) OtherServers() []cluster.NodeID { return p.config.Book.servers()
 
 // ServerAddresses returns the addresses of all servers, including this one.
 func (p *Plane) ServerAddresses() []string { return p.config.Book.serverAddresses() }
+
+// ClientAddresses returns the addresses at which clients reach the API: those of the servers, and then the floating ones.
+func (p *Plane) ClientAddresses() []string {
+	all := p.ServerAddresses()
+	for _, ip := range setting.IPs(setting.Floating(p.Store.State())) {
+		all = append(slices.Clip(all), p.apiAddress(ip.String()))
+	}
+	return all
+}
 
 // ServersLeaderFirst returns the other members of the Raft group, the leader first.
 func (p *Plane) ServersLeaderFirst() []cluster.NodeID {

@@ -71,11 +71,17 @@ func (p *Plane) WatchDomain(ctx context.Context, lookup func(context.Context, st
 	return nil
 }
 
-// ServerURL returns the URL of a server's own port. Behind NAT it has the name under which clients know this server.
+// ServerURL returns the URL of a server's own port. Behind NAT it has the name under which clients know this server. It
+// prefers a floating address on the same kind of network, which outlasts the server.
 func (p *Plane) ServerURL() string {
 	address := p.oldestServer(p.Store.State())
 	if isPrivate(address) && len(p.config.Names) > 0 {
 		return p.apiURL(p.config.Names[0])
+	}
+	for _, ip := range p.heldAddresses(p.Store.State()) {
+		if floating := p.apiAddress(ip.String()); isPrivate(floating) == isPrivate(address) {
+			return "https://" + floating
+		}
 	}
 	return "https://" + address
 }
@@ -100,9 +106,22 @@ func isPrivate(address string) bool {
 	return err == nil && !at.Addr().IsLoopback() && !hostnet.IsPublic(at.Addr())
 }
 
-func (p *Plane) apiURL(host string) string {
+// heldAddresses returns the floating addresses while a server holds them. After a restore, they may be on another network.
+func (p *Plane) heldAddresses(st *cluster.State) []netip.Addr {
+	all := setting.IPs(setting.Floating(st))
+	for n := range st.Servers() {
+		if all != nil && p.HoldsFloating != nil && p.HoldsFloating(n.ID) {
+			return all
+		}
+	}
+	return nil
+}
+
+func (p *Plane) apiURL(host string) string { return "https://" + p.apiAddress(host) }
+
+func (p *Plane) apiAddress(host string) string {
 	_, port, _ := net.SplitHostPort(p.config.Address) // made by net.JoinHostPort
-	return "https://" + net.JoinHostPort(host, port)
+	return net.JoinHostPort(host, port)
 }
 
 // DashboardURL returns the dashboard's URL. A local cluster uses plain HTTP, because browsers trust that on localhost

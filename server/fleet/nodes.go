@@ -165,6 +165,13 @@ func (f *Fleet) RouterStatuses() map[cluster.NodeID]cluster.RouterStatus {
 	return maps.Clone(f.routers)
 }
 
+// HoldsFloating reports whether the last status of a node's router has the floating address.
+func (f *Fleet) HoldsFloating(id cluster.NodeID) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.routers[id].Entry.Holds
+}
+
 // pullProgress returns the time of the last reported image pull progress for each replica. The result must not be
 // modified.
 func (f *Fleet) pullProgress() map[cluster.AllocationID]time.Time {

@@ -93,7 +93,7 @@ func TestFaultClusterDNSFollowsTheRouters(t *testing.T) {
 	f.must(f.home, "settings", "set", "dns-records=on")
 	f.awaitTrue("the records are created", time.Minute, func() bool { return len(f.lookUp("apps.example.com")) > 0 })
 	f.awaitRecords(2*time.Minute, f.members...)
-	contains(t, "the status", f.told("cluster", "status"), "the DNS records of 3 names")
+	contains(t, "the status", f.told("cluster", "status"), "apps.example.com, shop.example.com follow the routers")
 
 	for i, m := range slices.Concat(f.members, f.members) {
 		how, role := []string{"kill", "cut"}[i/3], map[bool]string{true: "leader", false: "follower"}[f.leader() == m]

@@ -15,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"paas/api"
 	"paas/cluster"
 )
 
@@ -241,6 +240,7 @@ func TestFaultClusterFloatingAddressWithLoss(t *testing.T) {
 func TestFaultClusterFloatingAddressHasOneHolder(t *testing.T) {
 	f := newFloatingFleet(t, "holder")
 	f.checkFloatingSetting()
+	f.checkCommandsThatMoveTheAddress()
 	f.checkFloatingIPv6()
 	f.checkFloatingGit()
 	for _, fault := range []string{"pause", "kill", "partition", "drain"} {
@@ -283,22 +283,36 @@ func (f *fleet) checkFloatingSetting() {
 		}
 		return ""
 	})
-	if _, said, code := f.paas(f.home, "settings", "set", "floating-address="+f.members[1].addr); code == 0 || !strings.Contains(said, "node h2") {
-		f.t.Errorf("the address of a node: exit %d, %s", code, said)
-	}
-	for address, want := range map[string]string{f.spare.addr: "another host responds for the address: 02:77", "192.0.2.1": "not on a local network"} {
-		f.must(f.home, "settings", "set", "floating-address="+address)
-		f.await("the status names the problem", 20*time.Second, func() string {
-			var s api.ClusterStatus
-			if f.into(&s, f.home, "cluster", "status"); s.Entry.Holder != "" || len(s.Entry.Problems) != 3 || !strings.Contains(s.Entry.Problems[0], want) {
-				return fmt.Sprintf("%+v", s.Entry)
-			}
-			return ""
-		})
-		if len(f.holders(address))+len(f.holders(floatingIP)) > 0 {
-			f.t.Errorf("a router has %s or the former address", address)
+	holder := f.holder(time.Second)
+	for address, want := range map[string]string{f.members[1].addr: "already configured", f.spare.addr: "another host responds for the address: 02:77",
+		"192.0.2.1": "not on a local network", "172.17.0.1": "already configured", "10.77.0.255": "broadcast"} {
+		if _, said, code := f.paas(f.home, "settings", "set", "floating-address="+address); code == 0 || !strings.Contains(said, want) {
+			f.t.Errorf("%s: exit %d, %s", address, code, said)
 		}
 	}
+	if f.holder(time.Second) != holder {
+		f.t.Error("a refused setting has moved the address")
+	}
+}
+
+// loginAtFloating returns a console that has logged in at the floating address, as the manual does it.
+func (f *fleet) loginAtFloating() *host {
+	f.via(f.members[0]).must(f.home, "login", "https://"+floatingIP+":7443", "--name", "floating")
+	f.must(f.home, "context", "use", f.members[0].name)
+	return f.via(&member{name: "floating"})
+}
+
+// checkCommandsThatMoveTheAddress runs them through that address.
+func (f *fleet) checkCommandsThatMoveTheAddress() {
+	console, m := f.loginAtFloating(), f.holder(10*time.Second)
+	contains(f.t, "an invitation", console.told("users", "invite", "ada", "--role", "viewer"), floatingIP)
+	console.must(f.home, "nodes", "drain", m.name, "--watch")
+	f.awaitTrue("the address has moved", 10*time.Second, func() bool { return f.holder(10*time.Second) != m })
+	console.must(f.home, "nodes", "uncordon", m.name)
+	console.must(f.home, "settings", "unset", "floating-address")
+	f.awaitTrue("the address is removed", 10*time.Second, func() bool { return len(f.holders(floatingIP)) == 0 })
+	console.must(f.home, "settings", "set", "floating-address="+floatingIP)
+	f.holder(10 * time.Second)
 }
 
 func (f *fleet) checkFloatingIPv6() {
@@ -307,8 +321,8 @@ func (f *fleet) checkFloatingIPv6() {
 		m.shell("ip address add fd77::" + m.index + "/64 dev eth0 nodad")
 	}
 	f.must(f.home, "settings", "set", "floating-address="+floatingIP+","+floatingIPv6)
-	m := f.holder(30 * time.Second)
 	f.recovery(floatingIPv6, time.Now())()
+	m := f.holder(30 * time.Second)
 	began := time.Now()
 	m.shell("ip link set eth0 down")
 	took := f.recovery(floatingIPv6, began)()
@@ -324,11 +338,7 @@ func (f *fleet) checkFloatingIPv6() {
 // checkFloatingGit pushes to the floating address: once with a build that prints nothing for long, and once while the holder
 // is cut off.
 func (f *fleet) checkFloatingGit() {
-	if out, errs, code := f.run(f.home, f.token, f.bin, "context", "add", "floating", "--server", "https://"+floatingIP+":7443",
-		"--ca", f.authority, "--token", "-"); code != 0 {
-		f.t.Fatalf("context add: exit %d\n%s%s", code, out, errs)
-	}
-	console, dir := f.via(&member{name: "floating"}), f.t.TempDir()
+	console, dir := f.loginAtFloating(), f.t.TempDir()
 	f.bed.must(f.t, "load", waitingBase)
 	f.mustGit(dir, "init", "-q", "-b", "main")
 	console.must(dir, "apps", "create", "blog")

@@ -21,7 +21,8 @@ import (
 // Manager implements api.SettingsService.
 type Manager struct {
 	*control.Plane
-	peers *control.Peering
+	peers         *control.Peering
+	checkFloating func(context.Context, *cluster.State, string) error // may be nil
 
 	mu      sync.Mutex
 	changed chan struct{} // closed and replaced when the Welcome changes
@@ -30,6 +31,11 @@ type Manager struct {
 // New returns a Manager. It starts nothing.
 func New(p *control.Plane, peers *control.Peering) *Manager {
 	return &Manager{Plane: p, peers: peers, changed: make(chan struct{})}
+}
+
+// CheckFloatingWith sets the function that may refuse a new list of floating addresses. Call it before any request.
+func (m *Manager) CheckFloatingWith(check func(context.Context, *cluster.State, string) error) {
+	m.checkFloating = check
 }
 
 // Part returns the loops, the peer route and the API service for settings.
@@ -70,6 +76,11 @@ func (m *Manager) ChangeSettings(ctx context.Context, in api.ChangeSettings) ([]
 	st, err := m.ReadState(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if list := values[setting.FloatingAddress]; list != "" && list != setting.Floating(st) && m.checkFloating != nil {
+		if err := m.checkFloating(ctx, st, list); err != nil {
+			return nil, err
+		}
 	}
 	m.completeAccount(st, values)
 	if err := m.propose(ctx, m.By(ctx), "", values); err != nil {

@@ -1,6 +1,7 @@
 package entry
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -20,6 +21,8 @@ const maxProblems = 10
 type Config struct {
 	// Routers returns the last status of each router.
 	Routers func() map[cluster.NodeID]cluster.RouterStatus
+	// CheckFloating asks a router, as mesh.FloatingChecker does.
+	CheckFloating func(ctx context.Context, router cluster.NodeID, addresses string) (string, error)
 	// OpenDNS returns a client for the cluster's DNS account.
 	OpenDNS func(*cluster.DNSAccount, *dnsprovider.Limiter) (dnsprovider.Account, error)
 }
@@ -34,9 +37,9 @@ type Manager struct {
 // New returns a Manager. It starts nothing.
 func New(p *control.Plane, c Config) *Manager { return &Manager{Plane: p, config: c} }
 
-// Part returns the loop for the DNS records.
+// Part returns the loop for the DNS records, and the metric of the floating address.
 func (m *Manager) Part() control.Part {
-	return control.Part{Leading: []control.Loop{{Name: "DNS records", Run: m.keepRecords}}}
+	return control.Part{Leading: []control.Loop{{Name: "DNS records", Run: m.keepRecords}}, Metrics: m.samples}
 }
 
 // Describe returns how visitors reach the routers, or nil on a server that does not lead and so cannot tell.
@@ -91,6 +94,8 @@ func describeFloating(addresses []string, up []*cluster.Node, statuses map[clust
 	}
 	address := "the floating address " + strings.Join(addresses, " and ")
 	switch {
+	case e.Holder == "" && e.Problems == nil && len(up) > 0: // an election takes a moment
+		e.Text, e.Routers = "no router holds "+address+" yet", nil
 	case e.Holder == "":
 		e.Text, e.Routers = "no router holds "+address, nil
 	case backups == 0:
@@ -102,14 +107,17 @@ func describeFloating(addresses []string, up []*cluster.Node, statuses map[clust
 }
 
 func describeRecords(st *cluster.State, up []*cluster.Node, visits map[cluster.Hostname]visit) *api.Entry {
-	e, adopted, works := &api.Entry{Kind: api.EntryDNS}, 0, false
+	e, works := &api.Entry{Kind: api.EntryDNS}, false
+	var adopted, others []cluster.Hostname
 	if st.DNSAccount() == nil {
 		e.Problems = append(e.Problems, "the cluster has no DNS account")
 	}
 	for _, n := range namesOf(st) {
 		v := visits[n.host]
 		if v.adopted {
-			adopted++
+			adopted = append(adopted, n.host)
+		} else {
+			others = append(others, n.host)
 		}
 		if n.base && v.adopted && v.failures == 0 {
 			e.Addresses, works = texts(v.own), true
@@ -125,9 +133,20 @@ func describeRecords(st *cluster.State, up []*cluster.Node, visits map[cluster.H
 	for _, n := range up {
 		e.Routers = append(e.Routers, n.ID)
 	}
-	e.Text = fmt.Sprintf("the DNS records of %s follow the routers; the base domain points to %s", format.Count(adopted, "name"),
-		strings.Join(e.Addresses, ", "))
+	e.Text = fmt.Sprintf("the DNS records of %s follow the routers (%s)", listNames(adopted), strings.Join(e.Addresses, ", "))
+	if others != nil {
+		e.Text += ", but not those of " + listNames(others)
+	}
 	return e
+}
+
+func listNames(all []cluster.Hostname) string {
+	const shown = 5
+	text := strings.Join(format.Strings(all[:min(len(all), shown)]), ", ")
+	if len(all) > shown {
+		text += fmt.Sprintf(" and %d more", len(all)-shown)
+	}
+	return text
 }
 
 // describeBalancer takes the health checks of several routers for those of a load balancer. A monitor checks only one.

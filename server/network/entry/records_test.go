@@ -148,7 +148,7 @@ func (b *bed) wantAll(after time.Duration, addresses string) {
 func TestRecordsFollowTheRouters(t *testing.T) {
 	withBed(t, func(b *bed) {
 		b.wantAll(time.Second, "123")
-		if e := b.Describe(b.Store.State()); e.Kind != api.EntryDNS || len(e.Routers) != 3 || e.Problems != nil || !strings.Contains(e.Text, "3 names") {
+		if e := b.Describe(b.Store.State()); e.Kind != api.EntryDNS || len(e.Routers) != 3 || e.Problems != nil || !strings.Contains(e.Text, "shop.example.com follow the routers (203.0.113.1, 203.0.113.2, 203.0.113.3), but not those of blog.") {
 			t.Errorf("%+v", e)
 		}
 		for range 5 { // it flaps
@@ -214,6 +214,20 @@ func TestRestoreTestLeavesTheRecordsAlone(t *testing.T) {
 	}
 }
 
+func TestFloatingAddressIsRefusedOnlyIfNoRouterCanHoldIt(t *testing.T) {
+	withBed(t, func(b *bed) {
+		for responses, refused := range map[string]bool{"no no no": true, "no down no": true, "no yes no": false, "down down down": false} {
+			b.config.CheckFloating = func(_ context.Context, id cluster.NodeID, _ string) (string, error) {
+				response := strings.Fields(responses)[id[len(id)-1]-'1']
+				return map[string]string{"no": "it is in use"}[response], map[string]error{"down": errors.New("no session")}[response]
+			}
+			if err := b.CheckFloating(b.t.Context(), b.Store.State(), "10.0.0.100"); (err != nil) != refused || refused && !strings.Contains(err.Error(), "in use") {
+				t.Errorf("%s: %v", responses, err)
+			}
+		}
+	})
+}
+
 func TestDescriptions(t *testing.T) {
 	holds, eligible := cluster.RouterEntry{Holds: true, Eligible: true}, cluster.RouterEntry{Eligible: true}
 	checked, broken := cluster.RouterEntry{Checked: true}, cluster.RouterEntry{Problem: "eth0 is down"}
@@ -224,7 +238,7 @@ func TestDescriptions(t *testing.T) {
 	}{
 		{"10.0.0.100", []cluster.RouterEntry{eligible, holds, holds}, "node h1 holds the floating address 10.0.0.100, and 1 other router can take it over 2 []"},
 		{"10.0.0.100", []cluster.RouterEntry{holds, broken, eligible}, "no other router can take it over 1 [node h1: eth0 is down]"},
-		{"10.0.0.100", []cluster.RouterEntry{eligible, eligible, holds}, "no router holds the floating address 10.0.0.100 0"},
+		{"10.0.0.100", []cluster.RouterEntry{eligible, eligible, holds}, "no router holds the floating address 10.0.0.100 yet 0"},
 		{"", []cluster.RouterEntry{checked, checked, checked}, "a load balancer checks the health of 2 routers 2"},
 		{"", []cluster.RouterEntry{checked, {}, checked}, "nothing leads visitors away from a lost router 0"},
 	} {
