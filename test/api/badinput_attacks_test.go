@@ -123,7 +123,7 @@ var bodies = map[string]string{
 		`"link":{"to":"shop","variable":"URL","replace":false,"databases":["queue"],"pool":false}}`,
 	"rebuild":               `{"since":"2026-01-02T15:04:05Z"}`,
 	"link":                  `{"to":"missing","variable":"API_URL","replace":false,"databases":["queue"],"pool":false}`,
-	"create-service":        `{"name":"blog","kind":"postgres","version":"17","plan":"tiny","reuse":false,"node":"","cache":false,"standby":false,"sync":false,"extensions":["pgvector"],"connections":20,"settings":{"work_mem":"8MB"},"from":"","to":"2026-01-02T03:04:05Z"}`,
+	"create-service":        `{"name":"blog","kind":"postgres","version":"17","plan":"tiny","reuse":false,"node":"","disk":"","cache":false,"standby":false,"sync":false,"extensions":["pgvector"],"connections":20,"settings":{"work_mem":"8MB"},"from":"","to":"2026-01-02T03:04:05Z"}`,
 	"rotate-password":       `{}`,
 	"change-standby":        `{"action":"off","node":"","accept_loss":false}`,
 	"upgrade-service":       `{"action":"finish","version":"18","name":"next","extensions":["pgvector"]}`,

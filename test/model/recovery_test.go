@@ -14,6 +14,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/setting"
 	"paas/internal/testutil/fakes3"
 	"paas/server"
 	"paas/server/servertest"
@@ -90,7 +91,12 @@ func (m *model) restoreOnNewHost(like *servertest.Host, from server.BucketSource
 	h.Catalogs, h.Registry, h.RaftTimeout, h.Token = like.Catalogs, like.Registry, like.RaftTimeout, like.Token
 	h.Agent.Programs, h.Agent.MemoryBytes, h.Agent.Disk.Dump = m.programs, like.Agent.MemoryBytes, "empty"
 	b, err := server.RestoreBucket(m.ctx(), h.Dir, from)
-	if err != nil || len(b.Warnings) != len(like.Server.Store.State().BackupSettings().Former) || b.LostRepositories != nil {
+	st := like.Server.Store.State()
+	warnings := len(st.BackupSettings().Former)
+	if setting.Floating(st) != "" && !from.Test {
+		warnings++ // it takes that address over
+	}
+	if err != nil || len(b.Warnings) != warnings || b.LostRepositories != nil {
 		return nil, fmt.Errorf("the restore returns %+v, %v", b, err)
 	}
 	h.Start()
