@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"io"
+	"net"
 	"time"
 
 	"paas/api"
@@ -147,7 +148,9 @@ func (s *Server) assembleNodes(c Config) (domains *certs.Manager, sessions *mesh
 func (s *Server) assembleEntry(domains *certs.Manager, sessions *mesh.SessionServer) *entry.Manager {
 	m := entry.New(s.Plane, entry.Config{Routers: s.fleet.RouterStatuses, CheckFloating: sessions.CheckFloating, OpenDNS: domains.OpenDNS})
 	s.settings.CheckFloatingWith(m.CheckFloating)
-	s.HoldsFloating = s.fleet.HoldsFloating
+	if at, ok := s.listener.Addr().(*net.TCPAddr); ok && at.IP.IsUnspecified() {
+		s.HoldsFloating = s.fleet.HoldsFloating
+	}
 	return m
 }
 

@@ -216,14 +216,14 @@ func (t *term) step(ctx context.Context, stopping, due bool) {
 	if t.election.blocked {
 		problem = cmp.Or(problem, rivalError(t.rival))
 	}
-	status := cluster.RouterEntry{Holds: a.Routed, Eligible: own > unfit && !t.election.blocked && t.hookPenalty.IsZero()}
+	status := cluster.RouterEntry{Holds: a.Routed, Eligible: own > unfit && !t.election.blocked && !now.Before(t.hookPenalty)}
 	if problem != nil {
 		status.Problem = problem.Error()
 	}
 	if status.Problem != "" && status.Problem != t.Status().Problem {
 		t.config.Logger.Warn("floating address has a problem", "address", t.election.addresses, "err", problem, "output", outputOf(problem))
 	}
-	leaving := t.endLease != nil && (successor || !a.Holds)
+	leaving := t.endLease != nil && successor && (!a.Holds || t.election.view(t.others, now).majority) // see displaces
 	if due || leaving != wasLeaving || a.Holds != before.Holds || a.Routed != before.Routed || a.Claim != before.Claim ||
 		(a.Heard == nil) != (before.Heard == nil) {
 		t.publish(a, status, leaving)

@@ -30,7 +30,7 @@ func LoginVerb() *command.Verb {
 		About: "Without --token, prints a URL where you approve the login in a signed-in browser. A one-time token,\n" +
 			"such as the one on the server's console, is exchanged for a long-lived one. The server is verified\n" +
 			"by a publicly trusted certificate or by its CA fingerprint, never by its address alone. With another\n" +
-			"address of the current context's cluster, such as a floating address, it moves that context there.\n" +
+			"address of the current context's cluster, such as a floating address, it reuses that login.\n" +
 			"\n" +
 			"With --ci, a CI job exchanges its OIDC token for a token that lasts 1 hour; see paas token allow.\n" +
 			"GitHub Actions needs the permission id-token: write, Forgejo needs enable-openid-connect: true, and\n" +
@@ -84,10 +84,10 @@ func login(ctx context.Context, in *command.Invocation) error {
 	}
 	at = preferRouter(ctx, in, at)
 	t.Server = at.String()
-	if known := knownCluster(ctx, in, at); known != nil {
-		t.Name, t.CA, t.Token = cmp.Or(in.String("name"), known.Name), known.CA, known.Token
-	} else if t.CA, err = loginAuthority(ctx, in, at); err != nil {
-		return err
+	if !reuseLogin(ctx, in, t, at) {
+		if t.CA, err = loginAuthority(ctx, in, at); err != nil {
+			return err
+		}
 	}
 	if t.Token == "" {
 		if t.Token, err = loginInBrowser(ctx, in, t); err != nil {

@@ -61,7 +61,8 @@ type Plane struct {
 	term      *leaderTerm
 	inherited setting.Values
 	settings  atomic.Pointer[settingsView] // caches EffectiveSettings
-	// HoldsFloating reports whether a node is known to hold the floating address. It is set before the server runs, or is nil.
+	// HoldsFloating reports whether a node is known to hold the floating address. It is set before the server runs, and is nil
+	// if the API does not listen there.
 	HoldsFloating func(cluster.NodeID) bool
 	// foreignDomain holds the base domain, a cluster.Hostname, while DNS sends it to another host; see WatchDomain.
 	foreignDomain atomic.Value

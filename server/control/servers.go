@@ -63,6 +63,9 @@ func (p *Plane) ServerAddresses() []string { return p.config.Book.serverAddresse
 // ClientAddresses returns the addresses at which clients reach the API: those of the servers, and then the floating ones.
 func (p *Plane) ClientAddresses() []string {
 	all := p.ServerAddresses()
+	if p.HoldsFloating == nil {
+		return all
+	}
 	for _, ip := range setting.IPs(setting.Floating(p.Store.State())) {
 		all = append(slices.Clip(all), p.apiAddress(ip.String()))
 	}

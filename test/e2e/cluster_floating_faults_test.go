@@ -192,6 +192,7 @@ func (f *fleet) loseEachHolder(limit time.Duration, repair func()) {
 			if f.holder(10*time.Second) == m {
 				f.t.Errorf("%s still holds the address", m.name)
 			}
+			returned := time.Now()
 			if stop(); how == "kill" {
 				m.pid = 0
 				m.powerOn()
@@ -199,7 +200,8 @@ func (f *fleet) loseEachHolder(limit time.Duration, repair func()) {
 			f.bed.must(f.t, "heal")
 			repair()
 			traffic.stopButFor(f.t, func(x failure) bool { // the next holder resets the connections that were open
-				return x.began.Before(began.Add(limit)) || strings.Contains(x.text, ", kept ") && strings.HasSuffix(x.text, "reset by peer")
+				return x.began.Before(began.Add(limit)) ||
+					x.began.Before(returned) && strings.Contains(x.text, ", kept ") && strings.HasSuffix(x.text, "reset by peer")
 			})
 			f.exports(time.Minute)
 			f.allUp(time.Minute)
