@@ -17,6 +17,7 @@ import (
 
 // TestFirstWeek runs each command that the README and the pages of docs show after "$ ", in the order of the table of
 // contents, and then the shell scripts. TestTutorial, TestClusterDocument and TestDatabases run the pages about other apps.
+// The commands of failover-address.md need a network of routers, so the drills of the floating address and DNS run those.
 func TestFirstWeek(t *testing.T) {
 	t.Parallel()
 	h := newServiceHost(t) // it also removes the volume of docs/data/volumes.md
@@ -24,7 +25,7 @@ func TestFirstWeek(t *testing.T) {
 	pages := []string{"README.md"}
 	for _, group := range docs.Index() {
 		for _, page := range group.Pages {
-			if !slices.Contains([]string{"cluster.md", "databases.md", "processes.md", "tutorial.md"}, page.Ref) {
+			if !slices.Contains([]string{"cluster.md", "databases.md", "failover-address.md", "processes.md", "tutorial.md"}, page.Ref) {
 				pages = append(pages, "docs/"+page.File)
 			}
 		}
