@@ -88,29 +88,39 @@ func (p *probes) run(ctx context.Context, n *cluster.Node, x *probe, heard time.
 	wait.Notify(p.fleet.heard)
 }
 
-// nobodyReaches reports whether a majority of the servers cannot reach a node, before any other one can. A node that is cut
-// off only from the leader soon reports through another server.
+// nobodyReaches lets each server probe a node.
 func (f *Fleet) nobodyReaches(ctx context.Context, n *cluster.Node) bool {
+	voters := f.Voters()
+	all := []vote{func(ctx context.Context) (bool, error) { return f.reaches(ctx, n), nil }}
+	for _, id := range voters.Others {
+		if id != n.ID {
+			all = append(all, func(ctx context.Context) (bool, error) { return f.askToProbe(ctx, id, n.ID) })
+		}
+	}
+	return votedGone(ctx, cluster.Majority(voters.Count()), all)
+}
+
+// A vote is the probe of one server. It returns an error if that server does not respond.
+type vote func(context.Context) (reached bool, err error)
+
+// votedGone reports whether a majority of the servers cannot reach a node, before any other one can. A node that is cut off
+// only from the leader soon reports through another server.
+func votedGone(ctx context.Context, majority int, all []vote) bool {
 	ctx, cancel := context.WithTimeout(ctx, voteTime)
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	defer cancel()
-	voters := f.Voters()
-	votes := make(chan bool, len(voters.Others)+1)
-	asking.Go(func() { votes <- f.reaches(ctx, n) })
-	for _, id := range voters.Others {
-		if id == n.ID {
-			continue
-		}
+	results := make(chan bool, len(all))
+	for _, v := range all {
 		asking.Go(func() {
-			if reached, err := f.askToProbe(ctx, id, n.ID); err == nil {
-				votes <- reached
+			if reached, err := v(ctx); err == nil {
+				results <- reached
 			}
 		})
 	}
-	for range cluster.Majority(voters.Count()) {
+	for range majority {
 		select {
-		case reached := <-votes:
+		case reached := <-results:
 			if reached {
 				return false
 			}

@@ -11,6 +11,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/internal/testutil/scale"
+	"paas/internal/wait"
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/store/command"
@@ -50,6 +51,33 @@ func TestNodeWhoseHostIsGoneIsDownSooner(t *testing.T) {
 					t.Errorf("it is %s after %s, want %s", got.State, took, c.want)
 				}
 			})
+		})
+	}
+}
+
+func TestANodeIsGoneOnlyIfAMajorityCannotReachIt(t *testing.T) {
+	after := func(d time.Duration, reached bool) vote {
+		return func(ctx context.Context) (bool, error) { return reached, wait.Sleep(ctx, d) }
+	}
+	reaches, misses, silent := after(time.Millisecond, true), after(probeTime, false), after(time.Hour, false)
+	for name, c := range map[string]struct {
+		servers int
+		votes   []vote
+		gone    bool
+		took    time.Duration
+	}{
+		"an only server":                {1, []vote{misses}, true, probeTime},
+		"one of three servers is lost":  {3, []vote{misses, misses}, true, probeTime},
+		"a zone with a server is lost":  {3, []vote{misses, silent, misses}, true, probeTime},
+		"only the leader is cut off":    {3, []vote{misses, silent, silent}, false, voteTime},
+		"a minority still reaches it":   {5, []vote{misses, misses, misses, misses, reaches}, false, time.Millisecond},
+		"one of two servers is missing": {2, []vote{misses}, false, voteTime},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			if gone := votedGone(t.Context(), cluster.Majority(c.servers), c.votes); gone != c.gone || time.Since(began) != c.took {
+				t.Errorf("%s: gone is %t after %s, want %t after %s", name, gone, time.Since(began), c.gone, c.took)
+			}
 		})
 	}
 }
