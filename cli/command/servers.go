@@ -55,8 +55,12 @@ func (t *Target) moved(servers []string, from string) bool {
 }
 
 // Reachable returns the URL of t's server, or of the one at host:port that a client has used in its place. A name or a
-// gateway stays, because it may lead to several servers.
-func (t *Target) Reachable(used string) string {
+// gateway stays, because it may lead to several servers. So does the address of reported, which is a URL that the cluster
+// has just sent: a floating address remains the best one even if another has connected sooner.
+func (t *Target) Reachable(used, reported string) string {
+	if strings.HasPrefix(reported, t.Server+"/") {
+		return t.Server
+	}
 	if slices.Contains(t.Others, strings.TrimPrefix(t.Server, "https://")) && slices.Contains(t.Others, used) {
 		return "https://" + used
 	}

@@ -76,7 +76,23 @@ func TestACommandKnowsWhichServerHasResponded(t *testing.T) {
 		{"paas.example.com:7443", second, "paas.example.com:7443"},
 	} {
 		target := &Target{Server: "https://" + c.server, Others: []string{first, second}}
-		if got := target.Reachable(c.from); got != "https://"+c.want {
+		if got := target.Reachable(c.from, ""); got != "https://"+c.want {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
+
+func TestAGitRemoteLeavesOnlyAnAddressThatMayBeLost(t *testing.T) {
+	const floating, first, second = "10.0.0.100:7400", "10.0.0.1:7400", "10.0.0.2:7400"
+	for _, c := range []struct{ configured, reported, want string }{
+		{first, second, second},
+		{floating, floating, floating},
+		{floating, first, second}, // no router holds it
+		{"paas.example.com:7400", first, "paas.example.com:7400"},
+	} {
+		target := &Target{Others: []string{floating, first, second}}
+		target.Server = "https://" + c.configured
+		if got := target.Reachable(second, "https://"+c.reported+"/git/shop.git"); got != "https://"+c.want {
 			t.Errorf("%+v: got %s", c, got)
 		}
 	}

@@ -196,7 +196,7 @@ func helperProgram(goos, exe, found string) string {
 // may be unreachable from here, and the leader may change. Every server accepts pushes.
 func GitURL(in *command.Invocation, at string) string {
 	u, err := url.Parse(at)
-	base, baseErr := baseURL(in.Target.Reachable(in.Client.LastServer()))
+	base, baseErr := baseURL(in.Target.Reachable(in.Client.LastServer(), at))
 	if err != nil || baseErr != nil || !strings.HasPrefix(base, "https://") { // git cannot use an address without TLS
 		return at
 	}
