@@ -26,7 +26,7 @@ const (
 	steadyTime = 30 * time.Second
 )
 
-// fitness says how well a router is suited to hold the address. A backup takes it from a holder with a lower one.
+// fitness ranks the routers that can hold the address. A backup preempts a holder with a lower fitness.
 type fitness uint8
 
 const (
@@ -101,7 +101,7 @@ type election struct {
 
 	holds bool
 	epoch uint64
-	// proven is set once a router of the cluster has held the address. Whoever else responds for it is then mistaken.
+	// proven is set once a router of the cluster has held the address. A response from another host is then ignored.
 	proven bool
 	// blocked is set while only the responses of another host keep this router from taking the address.
 	blocked bool

@@ -191,7 +191,7 @@ func (t *term) keepAnnounced(ctx context.Context, l link, repeat <-chan struct{}
 
 func (t *term) remove(l link) {
 	if err := l.remove(); err != nil {
-		t.config.Logger.Warn("floating address not removed; it expires by itself", "err", err)
+		t.config.Logger.Warn("failed to remove the floating address, which will expire", "err", err)
 	}
 }
 

@@ -245,7 +245,7 @@ func (t *term) fitness(ctx context.Context, stopping bool, now time.Time) (fitne
 	switch {
 	case stopping || now.Sub(t.undrainedAt) >= drainDelay || now.Before(t.hookPenalty):
 		return reluctant, t.hookFailure
-	case self.Server && t.hookPenalty.IsZero(): // with a hook that has never worked, it must displace nobody
+	case self.Server && t.hookPenalty.IsZero(): // a router whose hook has never worked must not preempt another
 		return fitServer, t.hookFailure
 	}
 	return fitRouter, t.hookFailure

@@ -31,7 +31,7 @@ func (s service) backupFields(o *display.Output, archives []api.ArchiveInfo) [][
 	at := slices.IndexFunc(fields, func(f [2]string) bool { return f[0] == "Restorable" })
 	if at < 0 {
 		at = len(fields)
-	} else if isEmpty && earlier != nil { // the line says that nothing can be restored
+	} else if isEmpty && earlier != nil { // the field would deny the earlier backups
 		fields = slices.Delete(fields, at, at+1)
 	}
 	if omitted > 0 {

@@ -106,7 +106,7 @@ func withBed(t *testing.T, test func(b *bed)) {
 		}
 		b.restart()
 		defer func() { stop() }()
-		b.want(2*time.Minute, map[string]string{wildcard: "", "shop.example.com": "12"}) // nobody has asked yet
+		b.want(2*time.Minute, map[string]string{wildcard: "", "shop.example.com": "12"}) // dns-records is still off
 		b.set(setting.On)
 		test(b)
 	})
