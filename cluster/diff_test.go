@@ -40,7 +40,7 @@ func TestChangesBetween(t *testing.T) {
 
 // A new field of State must be added to ChangesBetween, or else to this list.
 func TestChangesBetweenCoversEveryTable(t *testing.T) {
-	ignored := []string{"Index", "Sequence", "Settings", "Events", "Files", "Locks"}
+	ignored := []string{"Index", "Sequence", "LastEdit", "Settings", "Events", "Files", "Locks"}
 	for field := range reflect.TypeFor[Snapshot]().Fields() {
 		if slices.Contains(ignored, field.Name) {
 			continue

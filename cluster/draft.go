@@ -70,6 +70,7 @@ func (d *Draft) RemoveApp(name AppName) {
 	}
 	d.removeRoles(name)
 	d.releaseName(name)
+	d.recordDestroyed(name)
 	radix.Delete(&d.s.repositories, name)
 	radix.Delete(&d.s.apps, name)
 }
@@ -246,6 +247,7 @@ const KeptEvents = 2000
 func (d *Draft) Event(at time.Time, e Event) {
 	d.events++
 	e.Index, e.At = d.s.index, at
+	d.recordEdit(&e)
 	radix.Set(&d.s.events, eventKey(e.Index, d.events), &e)
 	for oldest := range radix.From(d.s.events, "") {
 		if radix.Len(d.s.events) <= KeptEvents {

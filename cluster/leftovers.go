@@ -3,7 +3,6 @@ package cluster
 import (
 	"maps"
 	"slices"
-	"time"
 
 	"paas/cluster/radix"
 )
@@ -198,6 +197,7 @@ func (d *Draft) ClaimName(name AppName) {
 	if d.s.Supports(LevelRecovery) {
 		d.releaseName(name)
 		d.moveEvents(name, "")
+		radix.Delete(&d.s.destroyedApps, name)
 	}
 }
 
@@ -223,57 +223,4 @@ func (s *State) RightsAtSignIn(p *Provider, had Rights, groups []string, email s
 		}
 	}
 	return current.RightsOf(had, groups, email)
-}
-
-// NamedAt returns the time since which each name, current or former, has belonged to its present app. It omits names
-// that belong to no app. Older servers recorded a rename only as an event; without that event, the app's creation time
-// is used.
-func (s *State) NamedAt(names []AppName) map[AppName]time.Time {
-	since, recorded := map[AppName]time.Time{}, map[AppName]time.Time{}
-	for _, name := range names {
-		if a, ok := radix.Get(s.apps, s.CurrentName(name)); ok {
-			since[name] = a.CreatedAt
-			if at, ok := a.NamedAt[name]; ok {
-				recorded[name] = at
-			}
-		}
-	}
-	for e := range radix.Values(s.events) {
-		name := AppName(e.Target)
-		if at, ok := since[name]; ok && e.Action == "app.renamed" && e.At.After(at) {
-			since[name] = e.At
-		}
-	}
-	maps.Copy(since, recorded)
-	return since
-}
-
-// LastNamedAt is like NamedAt but also covers destroyed apps, for the tokens that outlive them. For a destroyed app it
-// returns the time of the oldest event under the name, or now if no event is left.
-func (s *State) LastNamedAt(names []AppName, now time.Time) map[AppName]time.Time {
-	since := s.NamedAt(names)
-	for _, name := range names {
-		if _, exists := since[name]; exists {
-			continue
-		}
-		at := now
-		for e := range radix.Values(s.events) {
-			if e.App == name && (e.At.Before(at) ||
-				e.Target == string(name) && (e.Action == "app.renamed" || e.Action == "app.created")) {
-				at = e.At
-			}
-		}
-		since[name] = at
-	}
-	return since
-}
-
-// ownNames returns the entries for a's name and its former names; nil if there are none.
-func (a *App) ownNames(since map[AppName]time.Time) map[AppName]time.Time {
-	own := maps.Clone(since)
-	maps.DeleteFunc(own, func(name AppName, _ time.Time) bool { return name != a.Name && !slices.Contains(a.FormerNames, name) })
-	if len(own) == 0 {
-		return nil
-	}
-	return own
 }

@@ -96,7 +96,7 @@ const (
 	LevelPushChannels       = 6 // TargetTelegram, TargetNtfy and TargetHeartbeat
 	LevelRunNumbers         = 6 // a one-off command keeps its number until its allocation is removed
 	LevelSizes              = 6 // small default reservations, measured memory, CPU limits and swap
-	LevelStoredFacts        = 6 // App.VolumeResets, and the TrafficChange and SucceededIndex of a Deployment
+	LevelStoredFacts        = 6 // App.VolumeResets, DestroyedApp, State.LastEdit, and two fields of Deployment
 	LevelTaskResults        = 6 // tasks have results, locks and uploads, and outlast a sign-out
 	LevelTickets            = 6 // a forwarded request commits only in the term of its store.Ticket
 )

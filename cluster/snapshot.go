@@ -46,6 +46,9 @@ type Snapshot struct {
 	GitHubApp      *GitHubApp      `json:"github_app,omitempty"`
 	Projects       []Project       `json:"projects,omitempty"`
 	Tasks          []Task          `json:"tasks,omitempty"`
+
+	DestroyedApps []DestroyedApp `json:"destroyed_apps,omitempty"`
+	LastEdit      uint64         `json:"last_edit,omitempty"`
 }
 
 // Snapshot returns s as plain data.
@@ -75,6 +78,7 @@ func (p *Snapshot) tables(d *Draft) []table {
 	return []table{
 		oneValue(&p.Index, &s.index),
 		oneValue(&p.Sequence, &s.sequence),
+		oneValue(&p.LastEdit, &s.lastEdit),
 		oneValue(&p.Settings, &s.settings),
 		manyRecords(&p.Apps, s.apps, d.restoreApp),
 		manyRecords(&p.Releases, s.releases, d.PutRelease),
@@ -102,6 +106,7 @@ func (p *Snapshot) tables(d *Draft) []table {
 		manyRecords(&p.RegistryLogins, s.registryLogins, d.PutRegistryLogin),
 		manyRecords(&p.Projects, s.projects, d.PutProject),
 		manyRecords(&p.Tasks, s.tasks, d.PutTask),
+		manyRecords(&p.DestroyedApps, s.destroyedApps, d.putDestroyedApp),
 		manyRecords(&p.Archives, s.archives, d.PutArchive),
 		oneValue(&p.Provider, &s.provider),
 		oneValue(&p.Backups, &s.backups),

@@ -15,6 +15,7 @@ import (
 type State struct {
 	index    uint64
 	sequence uint64 // last number given to a build, deployment or allocation
+	lastEdit uint64 // see LastEdit
 	settings Settings
 
 	apps         radix.Tree[AppName, App]
@@ -57,6 +58,7 @@ type clusterTables struct {
 	projects       radix.Tree[ProjectName, Project]
 	drains         radix.Tree[DrainName, Drain]
 	tasks          radix.Tree[TaskID, Task]
+	destroyedApps  radix.Tree[AppName, DestroyedApp]
 	registryLogins radix.Tree[string, RegistryLogin] // app "/" registry
 
 	alertRules   radix.Tree[AlertName, AlertRule] // set by operators; see AlertRules

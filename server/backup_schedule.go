@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -231,27 +230,12 @@ func (s *stateBackups) addImages(ctx context.Context, w *statebackup.Writer, st 
 	return first
 }
 
-// routineActions begin the actions of events that change nothing that a restore needs.
-var routineActions = []string{"alert.fires", "alert.ended", "autoscale.changed", "backup.created", "backup.failed",
-	"backup.forked", "backup.gap", "backup.rehearsed", "backup.revealed", "build.", "config.revealed", "disk.", "exec.",
-	"files.", "instance.", "node.down", "node.restarting", "node.up",
-	"port.", "run.", "service.revealed", "token.expired", "user.login",
-	"user.wrongcode"}
-
-// fingerprint changes when the state changes in a way that matters for a restore. Events are only the signal that
-// something has changed, so a new kind of record needs no code here. A missed signal delays a backup by at most
-// statebackup.Every.
+// fingerprint changes when the state changes in a way that matters for a restore. A change that it misses delays a backup
+// by at most statebackup.Every.
 func fingerprint(st *cluster.State) string {
-	var last uint64
-	for e := range st.EventsSince(0) {
-		routine := func(prefix string) bool { return strings.HasPrefix(e.Action, prefix) }
-		if !slices.ContainsFunc(routineActions, routine) {
-			last = e.Index
-		}
-	}
 	sum := sha256.New()
-	fmt.Fprintln(sum, last)
-	for v := range st.Volumes() { // changes of volumes and certificates record no event
+	fmt.Fprintln(sum, st.LastEdit())
+	for v := range st.Volumes() { // LastEdit misses changes of volumes and certificates
 		fmt.Fprintln(sum, v.ID, v.Name, v.Node, v.Written, v.Incomplete)
 	}
 	for f := range st.Files("certificates/") {

@@ -81,9 +81,10 @@ var (
 		"Archives.App": "backups outlive their app; likewise",
 	}
 	keptUntilReuse = map[string]string{
-		"Tokens.Apps":   "for the data that stays",
-		"Events.App":    "the history of a destroyed app can be listed",
-		"Alerts.Labels": "an alert ends with its condition, or when the name is taken",
+		"DestroyedApps.Name": "its logs and metrics outlive it",
+		"Tokens.Apps":        "for the data that stays",
+		"Events.App":         "the history of a destroyed app can be listed",
+		"Alerts.Labels":      "an alert ends with its condition, or when the name is taken",
 	}
 )
 

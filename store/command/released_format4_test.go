@@ -23,6 +23,10 @@ var addedSinceFormat4 = map[string]string{
 	"command.NoteRehearsal.DamagedPacks": "packs exist from level 6 on",
 	"cluster.BackupSettings.former":      "it is set from level 6 on",
 
+	"cluster.Alert.fix":               "Downgrade removes it",
+	"cluster.Snapshot.destroyed_apps": "it is set from level 6 on",
+	"cluster.Snapshot.last_edit":      "it is set from level 6 on",
+
 	"cluster.Node.public_ips":        "Downgrade removes it",
 	"cluster.Settings.adopted_names": "its command needs level 6",
 	"cluster.Settings.published_ips": "its command needs level 6",
