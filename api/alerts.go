@@ -66,6 +66,7 @@ type AlertCheck struct {
 type FoundAlert struct {
 	Labels  map[string]string `json:"labels"`
 	Summary string            `json:"summary"`
+	Fix     *cluster.Fix      `json:"fix,omitempty" doc:"The command with which the summary ends"`
 }
 
 // SwitchAlertRule turns a rule off, or on again.

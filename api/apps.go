@@ -59,6 +59,8 @@ type AppInfo struct {
 	// Warnings name the databases whose connection limit the replicas of linked apps can exceed, and those that
 	// an unlink, another link or a major upgrade has left behind. Lists omit them.
 	Warnings []string `json:"warnings,omitempty"`
+	// Fixes has the commands of the warnings as data.
+	Fixes cluster.Fixes `json:"fixes,omitempty"`
 	// Outdated names the shared variables of its project that the app does not have in their current form.
 	Outdated []string `json:"outdated_variables,omitempty"`
 	// Build is the newest build while it runs, or if it has failed and no release was made since.

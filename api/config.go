@@ -39,7 +39,8 @@ type ConfigKey struct {
 	// Fingerprint changes with the value, and does not reveal it. Only the list of a project's variables has it.
 	Fingerprint string `json:"fingerprint,omitempty"`
 	// Warning names the services that keep an earlier value of a shared variable, and what to do about it.
-	Warning string `json:"warning,omitempty"`
+	Warning string       `json:"warning,omitempty"`
+	Fix     *cluster.Fix `json:"fix,omitempty" doc:"The command of the warning"`
 }
 
 // ConfigValue is a revealed variable.

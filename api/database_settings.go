@@ -17,7 +17,9 @@ type DatabaseSettingsService interface {
 type DatabaseSettings struct {
 	Settings []DatabaseSetting `json:"settings,omitempty"`
 	Warnings []string          `json:"warnings,omitempty" doc:"Changes inside the database that have no effect or do not last"`
-	Problem  string            `json:"problem,omitempty" doc:"Why the current values are unknown"`
+	// Fixes has the commands of the warnings as data.
+	Fixes   cluster.Fixes `json:"fixes,omitempty"`
+	Problem string        `json:"problem,omitempty" doc:"Why the current values are unknown"`
 }
 
 // DatabaseSetting is one setting of a database server.

@@ -58,6 +58,7 @@ type ServicePromotion struct {
 	To      cluster.AppName `json:"to,omitempty"`
 	// Skipped is the reason why the service gets no release, or "". The other fields are empty then.
 	Skipped string                 `json:"skipped,omitempty"`
+	Fix     *cluster.Fix           `json:"fix,omitempty" doc:"The command that promotes a skipped service"`
 	Release cluster.ReleaseVersion `json:"release,omitempty"`
 	Preview *Preview               `json:"preview,omitempty"`
 }

@@ -55,7 +55,9 @@ type JobInfo struct {
 	Problem string `json:"problem,omitempty"`
 	// Warnings name the volumes of the app that the job does not see.
 	Warnings []string `json:"warnings,omitempty"`
-	Active   []JobRun `json:"active"`
+	// Fixes has the commands of the warnings as data.
+	Fixes  cluster.Fixes `json:"fixes,omitempty"`
+	Active []JobRun      `json:"active"`
 	// Last is the latest entry of the history; nil if it is empty.
 	Last *JobRun `json:"last,omitempty"`
 }

@@ -42,11 +42,18 @@ type Preview struct {
 	Effects  effect.List `json:"effects,omitempty"`
 	Moves    []DataMove  `json:"moves,omitempty"`
 	Warnings []string    `json:"warnings,omitempty"`
+	// Fixes has the commands of the warnings as data.
+	Fixes cluster.Fixes `json:"fixes,omitempty"`
 	// Replaced is the number of replicas that stop.
 	Replaced int    `json:"replaced,omitempty"`
 	Downtime string `json:"downtime,omitempty" doc:"Why replicas stop before their successors start; omitted if there is no downtime"`
 	// Data is nil unless the change is a DataRollback.
 	Data *DataPlan `json:"data,omitempty"`
+}
+
+// Warn adds warnings that may offer commands.
+func (p *Preview) Warn(all ...cluster.Fix) {
+	p.Warnings, p.Fixes = append(p.Warnings, cluster.Fixes(all).Lines()...), append(p.Fixes, cluster.Fixes(all).Commands()...)
 }
 
 // The values of PlanChange.Op.

@@ -95,7 +95,7 @@ type Progress struct {
 	Phase    map[string]int64 `json:"phase_ms,omitempty"` // on done: milliseconds by phase
 	// Resumable names a build that has started, and that the next leader continues if this one fails.
 	Resumable *DeployResult `json:"resumable,omitempty"`
-	// Fix is set if a line offers a command. Text is then its printed form.
+	// Fix is set if a line offers a command. Text then ends with its printed form.
 	Fix *cluster.Fix `json:"fix,omitempty"`
 	// Task is set if the work is a task, and Sequence then increases with each event.
 	Task     cluster.TaskID `json:"task,omitempty"`

@@ -65,8 +65,10 @@ type ProjectInfo struct {
 	Volumes []cluster.Volume `json:"volumes,omitempty"`
 	Domains []cluster.Domain `json:"domains,omitempty"`
 	// Notes tell how to sign in to a template.
-	Notes   []string `json:"notes,omitempty"`
-	HasFile bool     `json:"has_file,omitempty"`
+	Notes []string `json:"notes,omitempty"`
+	// Fixes has the commands of the notes as data.
+	Fixes   cluster.Fixes `json:"fixes,omitempty"`
+	HasFile bool          `json:"has_file,omitempty"`
 	// HasCommits is set if its remote has a branch or a tag.
 	HasCommits bool `json:"has_commits,omitempty"`
 	// HasFormerConfig is set if a destroyed project of this name has left shared variables.

@@ -115,7 +115,7 @@ func decodeProject(r io.Reader, into any) error {
 		return cluster.Invalid("body", "the project is too large").Because("the limit is %d MiB", maxProjectBody>>20)
 	case err != nil:
 		return cluster.Invalid("body", "invalid request").Because("the body is not a project of this version of paas").
-			WithHint("compare the versions of the CLI and the server: paas version").Wrap(err)
+			WithFix("compare the versions of the CLI and the server", "paas version").Wrap(err)
 	}
 	return nil
 }

@@ -310,7 +310,25 @@ type PlanNote struct {
 	Text    string `json:"text"`
 	Hint    string `json:"hint,omitempty"`
 	Unset   string `json:"unset,omitempty" doc:"The variable whose missing value causes the refusal"`
+	// Fixes has the hint as data; read it with AllFixes. It is a pointer so that notes stay comparable.
+	Fixes *cluster.Fixes `json:"fixes,omitempty"`
 }
+
+// WithFixes returns a copy that has only these fixes, and the hint that follows from them.
+func (n PlanNote) WithFixes(fixes ...cluster.Fix) PlanNote {
+	if n.Hint, n.Fixes = cluster.Fixes(fixes).String(), nil; len(fixes) > 1 || len(fixes) == 1 && fixes[0].Text != n.Hint {
+		n.Fixes = new(cluster.Fixes(fixes))
+	}
+	return n
+}
+
+// WithFix is WithFixes for one cluster.NewFix.
+func (n PlanNote) WithFix(text, command string, args ...any) PlanNote {
+	return n.WithFixes(cluster.NewFix(text, command, args...))
+}
+
+// AllFixes returns the fixes of n; see cluster.FixesOf.
+func (n PlanNote) AllFixes() cluster.Fixes { return cluster.FixesOf(n.Hint, n.Fixes) }
 
 // PlanVerdict is the scheduler's result for the planned state.
 type PlanVerdict struct {

@@ -29,6 +29,8 @@ type ReviewList struct {
 	Settings *cluster.ReviewSettings `json:"settings,omitempty"`
 	Reviews  []ReviewInfo            `json:"reviews"`
 	Warnings []string                `json:"warnings,omitempty"`
+	// Fixes has the commands of the warnings as data.
+	Fixes cluster.Fixes `json:"fixes,omitempty"`
 }
 
 // ReviewState is the status of a review app.

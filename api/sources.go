@@ -98,6 +98,8 @@ type SourceSetup struct {
 	// HookSecret is set only if the user has to create the webhook.
 	HookSecret cluster.Redacted `json:"hook_secret,omitempty"`
 	Warnings   []string         `json:"warnings,omitempty"`
+	// Fixes has the commands of the warnings as data.
+	Fixes cluster.Fixes `json:"fixes,omitempty"`
 }
 
 // DeployGit is a deploy of one commit of a Git repository.

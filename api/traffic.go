@@ -32,6 +32,8 @@ type TrafficInfo struct {
 	Password cluster.Redacted `json:"password,omitempty"`
 	// Notes are remarks on the change, one sentence each.
 	Notes []string `json:"notes,omitempty"`
+	// Fixes has the commands of the notes as data.
+	Fixes cluster.Fixes `json:"fixes,omitempty"`
 }
 
 // ChangeTraffic holds the rules to change. A nil field keeps a rule, and a pointer to the zero value removes it.

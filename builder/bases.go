@@ -220,7 +220,7 @@ func (j *job) fetchSource(ctx context.Context, ref string) error {
 		return err
 	}
 	if e, ok := errors.AsType[*cluster.Error](err); ok {
-		j.warn(e.Message + "; " + e.Hint)
+		j.warnWithFix(append(e.AllFixes(), cluster.Fix{})[0].After("%s", e.Message))
 	}
 	return nil
 }

@@ -130,12 +130,14 @@ func (j *job) step(format string, args ...any) {
 
 func (j *job) network() string { return cmp.Or(j.req.Network, j.b.config.Network) }
 
-func (j *job) warn(text string) {
+func (j *job) warn(text string) { j.warnWithFix(cluster.Fix{Text: text}) }
+
+func (j *job) warnWithFix(f cluster.Fix) {
 	if j.req.Warn != nil {
-		j.req.Warn(j.masker.Replace(text))
+		j.req.Warn(cluster.Fixes{f}.Edit(j.masker.Replace)[0])
 		return
 	}
-	j.out.line(" !     " + text)
+	j.out.line(" !     " + f.String())
 }
 
 // buildFailed tells the pusher, who may have lost the lines above, and the log.
@@ -145,27 +147,27 @@ func (j *job) buildFailed(e *engineError) error {
 	}
 	reason := plain.Line(strings.ReplaceAll(plainBuildError(j.masker.Replace(e.text)), "\n", "; "))
 	j.out.lineOnce(" !     ", reason)
-	if cause, hint := j.explainMissing(e.text); cause != "" {
-		return detect.Failed("build", "the build failed").Because("%s", cause).WithHint(hint).Wrap(e)
+	if cause, fix := j.explainMissing(e.text); cause != "" {
+		return detect.Failed("build", "the build failed").Because("%s", cause).WithFixes(fix).Wrap(e)
 	}
-	return detect.Failed("build", "the build failed").Because("%s", reason).WithHint(j.buildHint(e)).Wrap(e)
+	return detect.Failed("build", "the build failed").Because("%s", reason).WithFixes(j.buildFix(e)).Wrap(e)
 }
 
-// buildHint returns the advice for a failed build, whose cause may not be in the app.
-func (j *job) buildHint(e *engineError) string {
+// buildFix returns the advice for a failed build, whose cause may not be in the app.
+func (j *job) buildFix(e *engineError) cluster.Fix {
 	if !stepEndedRE().MatchString(e.text) && strings.Contains(e.text, "docker/dockerfile") {
-		return "Docker cannot pull the image in the Dockerfile's # syntax line; try again later, or remove the line"
+		return cluster.Fix{Text: "Docker cannot pull the image in the Dockerfile's # syntax line; try again later, or remove the line"}
 	}
 	for _, host := range j.req.LinkHosts {
 		if strings.Contains(j.out.recent(), host) {
-			return "builds cannot connect to linked apps and databases such as " + host +
-				"; move that step to the release command: paas help release command"
+			return cluster.NewFix("move that step to the release command", "paas help release command").
+				After("builds cannot connect to linked apps and databases such as %s", host)
 		}
 	}
 	if j.req.Service != nil && j.req.Commit == "" {
-		return "see the build output above; fix the error and apply again"
+		return cluster.Fix{Text: "see the build output above; fix the error and apply again"}
 	}
-	return "see the build output above; fix the error, commit and push again"
+	return cluster.Fix{Text: "see the build output above; fix the error, commit and push again"}
 }
 
 func (j *job) run(ctx context.Context) (*Result, error) {

@@ -121,7 +121,7 @@ type Request struct {
 	// Log as "-----> Go app detected (go.mod)".
 	Step func(text string) `cbor:"-"`
 	// Warn takes what a person should know; nil writes it to Log as " !     …".
-	Warn func(text string) `cbor:"-"`
+	Warn func(cluster.Fix) `cbor:"-"`
 }
 
 // Result is what a build made.

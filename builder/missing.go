@@ -18,29 +18,29 @@ import (
 var missingFileRE = cluster.Pattern(`not found|no such file|no source files|does not exist`)
 
 // explainMissing returns the cause and the remedy if an engine's error is about a file that the context lacks.
-func (j *job) explainMissing(text string) (reason, hint string) {
+func (j *job) explainMissing(text string) (reason string, fix cluster.Fix) {
 	if j.found.Method != detect.MethodDockerfile || stepEndedRE().MatchString(text) || !missingFileRE().MatchString(text) {
-		return "", ""
+		return "", fix
 	}
 	root, err := os.OpenRoot(j.req.Dir)
 	if err != nil {
-		return "", ""
+		return "", fix
 	}
 	defer root.Close()
 	folder, _ := detect.Folder(root.FS(), j.req.Folder) // the build has opened it
 	dockerfile, err := detect.ReadDockerfile(root.FS(), path.Join(folder, j.found.Dockerfile))
 	if err != nil {
-		return "", ""
+		return "", fix
 	}
 	for _, name := range detect.CopiedPaths(dockerfile, j.dockerfileArgs(dockerfile)) {
 		if !mentionsPath(text, name) {
 			continue
 		}
-		if cause, hint := j.whyMissing(root.FS(), folder, name); cause != "" {
-			return fmt.Sprintf("the Dockerfile copies %s, %s", plain.Quote(j.masker.Replace(name)), cause), hint
+		if cause, fix := j.whyMissing(root.FS(), folder, name); cause != "" {
+			return fmt.Sprintf("the Dockerfile copies %s, %s", plain.Quote(j.masker.Replace(name)), cause), fix
 		}
 	}
-	return "", ""
+	return "", fix
 }
 
 // mentionsPath reports whether an error names a path. Engines may name its first missing parent instead.
@@ -56,40 +56,40 @@ func mentionsPath(text, name string) bool {
 }
 
 // whyMissing returns the reason why a path of the app's folder is not in the context, or "" if it knows none.
-func (j *job) whyMissing(tree fs.FS, folder, name string) (cause, hint string) {
+func (j *job) whyMissing(tree fs.FS, folder, name string) (cause string, fix cluster.Fix) {
 	exists := func(pattern string) bool { matches, _ := fs.Glob(tree, pattern); return len(matches) > 0 }
 	app, err := fs.Sub(tree, folder)
 	if err != nil {
-		return "", ""
+		return "", fix
 	}
 	if file := source.DockerIgnoredBy(app, j.found.Dockerfile, name); file != "" {
-		return "which " + file + " excludes", fmt.Sprintf("add the line %q to %s", "!"+name, file)
+		return "which " + file + " excludes", cluster.Fix{Text: fmt.Sprintf("add the line %q to %s", "!"+name, file)}
 	}
 	full, beside := path.Join(folder, name), path.Join(folder, path.Dir(j.found.Dockerfile))
-	update := func(folder, dockerfile string) string {
-		return fmt.Sprintf("paas apps update -a %s --folder %s --dockerfile %s", j.req.App, format.ShellQuote(folder), format.ShellQuote(dockerfile))
+	update := func(text, folder, dockerfile string) cluster.Fix {
+		return cluster.NewFix(text, "paas apps update -a %s --folder %s --dockerfile %s", j.req.App, format.ShellQuote(folder), format.ShellQuote(dockerfile))
 	}
 	switch ignore, attributes := source.IgnoredBy(tree, full), source.ExportIgnoredBy(tree, full); {
 	case exists(full):
 	case path.Base(ignore) == ".paasignore":
-		return "which " + ignore + " excludes", "remove it from that file"
+		return "which " + ignore + " excludes", cluster.Fix{Text: "remove it from that file"}
 	case j.req.Service != nil:
-		return "which is not in the build context", "create it, or check build.context and the notes of: paas plan"
+		return "which is not in the build context", cluster.NewFix("create it, or check build.context and the plan's notes", "paas plan")
 	case exists(name):
 		return "which is outside the app's directory " + folder,
-			"build from the repository's root: " + update(".", path.Join(folder, j.found.Dockerfile))
+			update("build from the repository's root", ".", path.Join(folder, j.found.Dockerfile))
 	case exists(path.Join(beside, name)):
-		return "which is in " + beside, "build from that directory: " + update(beside, path.Base(j.found.Dockerfile))
+		return "which is in " + beside, update("build from that directory", beside, path.Base(j.found.Dockerfile))
 	case attributes != "":
-		return "which " + attributes + " marks as export-ignore", "remove that line, commit and push again"
+		return "which " + attributes + " marks as export-ignore", cluster.Fix{Text: "remove that line, commit and push again"}
 	case ignore != "":
 		for source.IgnoredBy(tree, path.Dir(full)) != "" { // no rule can bring back a file of an excluded folder
 			full = path.Dir(full)
 		}
-		return "which " + ignore + " excludes", fmt.Sprintf("create it in the Dockerfile, or commit it; or add the line %q to %s, and run: paas deploy",
-			"!"+strings.TrimPrefix(full, path.Dir(ignore)+"/"), path.Join(path.Dir(ignore), ".paasignore"))
+		return "which " + ignore + " excludes", cluster.NewFix(fmt.Sprintf("create it in the Dockerfile, or commit it; or add the line %q to %s, and run",
+			"!"+strings.TrimPrefix(full, path.Dir(ignore)+"/"), path.Join(path.Dir(ignore), ".paasignore")), "paas deploy")
 	default:
-		return "which is not in the source", "check its name; if the Dockerfile needs a parent directory, see: paas help deploying"
+		return "which is not in the source", cluster.Details("check its name, and whether the Dockerfile needs a parent directory", "paas help deploying")
 	}
-	return "", ""
+	return "", fix
 }

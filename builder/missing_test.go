@@ -21,8 +21,8 @@ func TestAFailedCopyNamesItsCause(t *testing.T) {
 		`"/typo" not found`: "not in the source",
 		`base: not found`:   "",
 	} {
-		if reason, hint := j.explainMissing(text); !strings.Contains(reason+hint, want) || want == "" && reason != "" {
-			t.Errorf("%s: got %q, %q", text, reason, hint)
+		if reason, fix := j.explainMissing(text); !strings.Contains(reason+fix.String(), want) || want == "" && reason != "" {
+			t.Errorf("%s: got %q, %q", text, reason, fix)
 		}
 	}
 }

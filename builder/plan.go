@@ -33,7 +33,7 @@ func (j *job) plan(fsys fs.FS) error {
 		j.out.indented(note)
 	}
 	for _, warning := range append(p.Warnings, source.CheckWatch(fsys, j.settings.Manifest.Build.Watch)...) {
-		j.warn(warning)
+		j.warnWithFix(p.Fixes.Of(warning))
 	}
 	if err == nil && p.Recipe != nil && p.Recipe.Context != "" {
 		j.workspace, err = tree.OpenRoot(p.Recipe.Context)

@@ -207,22 +207,22 @@ func (j *job) checkRegistry(ctx context.Context, ref string) *cluster.Error {
 func (j *job) pullFailed(ref string, cause *pullError) *cluster.Error {
 	host, _, _ := strings.Cut(cmp.Or(repositoryName(ref), string(cluster.DockerHub)), "/")
 	login := fmt.Sprintf("paas registry login %s --username USER -a %s", host, j.req.App)
-	otherwise := "load it on each node that builds: docker save " + ref + " | ssh NODE docker load"
+	const check = "check its name and that the node can reach its registry, or "
+	fix := cluster.Fix{Text: check + "load it on each node that builds: docker save " + ref + " | ssh NODE docker load"}
 	if j.found.Method == detect.MethodImage {
-		otherwise = "upload it: paas deploy --image " + ref + " --local"
+		fix = cluster.NewFix(check+"upload it", "paas deploy --image %s --local", ref)
 	}
-	e := detect.Failed("image", "image %s was not found locally and cannot be pulled", ref).
-		WithHint("check its name and that the node can reach its registry, or " + otherwise)
+	e := detect.Failed("image", "image %s was not found locally and cannot be pulled", ref).WithFixes(fix)
 	switch used := j.loginFor(ref); {
 	case cause.failure == pullRateLimited:
 		e = detect.Failed("image", "cannot pull image %s: the registry's rate limit was reached", ref).
-			WithHint("try again later, set registry-mirrors in Docker's daemon.json, or log in: " + login)
+			WithFix("try again later, set registry-mirrors in Docker's daemon.json, or log in", "%s", login)
 	case cause.failure == pullDenied && used == (Login{}):
 		e = detect.Failed("image", "cannot pull image %s: it is private or does not exist", ref).
-			WithHint("check its name, or log in (for all apps, use --all instead of -a): " + login)
+			WithFix("check its name, or log in (for all apps, use --all instead of -a)", "%s", login)
 	case cause.failure == pullDenied:
 		e = detect.Failed("image", "cannot pull image %s as user %s", ref, used.Username).
-			WithHint("check its name, and that the token is valid and may read it; to replace the token: " + login)
+			WithFix("check its name, and that the token is valid and may read it; to replace the token", "%s", login)
 	case cause.failure == pullNotFound:
 		e = detect.Failed("image", "image %s is not in its registry", ref).WithHint("check its name and tag")
 	case cause.failure == pullNoPlatform:

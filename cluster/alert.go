@@ -62,6 +62,8 @@ type Alert struct {
 	Summary  string            `json:"summary"`
 	Since    time.Time         `json:"since"`
 	Ended    time.Time         `json:"ended,omitzero"` // zero while the condition lasts
+	// Fix has the command with which Summary ends, if any. It is nil below LevelCauses.
+	Fix *Fix `json:"fix,omitempty"`
 	// Notified records the last notification that each target received.
 	Notified map[TargetName]NotificationKind `json:"told,omitempty"`
 }

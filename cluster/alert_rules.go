@@ -39,8 +39,15 @@ const (
 
 // DefaultAlertRules returns the built-in rules, which are on by default. An operator's rule replaces the built-in rule
 // of the same name.
-func DefaultAlertRules() []AlertRule { return slices.Clone(defaultAlertRules) }
+func DefaultAlertRules() []AlertRule {
+	all := slices.Clone(defaultAlertRules)
+	for i, r := range all {
+		all[i].Summary = alertFixes[r.Name].After("%s", r.Summary).String()
+	}
+	return all
+}
 
+// The summaries of defaultAlertRules continue with their alertFixes.
 var defaultAlertRules = []AlertRule{
 	{Name: "node-down", Severity: SeverityCritical, For: 30 * time.Second, Query: `paas_node_up == 0`,
 		Summary: "node {{node}} is not responding"},
@@ -48,15 +55,15 @@ var defaultAlertRules = []AlertRule{
 		Query:   `paas_servers_up <= floor(paas_servers / 2) + 1 and paas_servers > 2`,
 		Summary: "only {{value}} servers are up: the cluster loses quorum if one more fails"},
 	{Name: AlertRedundancyLost, Severity: SeverityWarning, For: 10 * time.Minute, Query: `paas_redundancy_lost == 1`,
-		Summary: "the cluster no longer survives the loss of every single {{loss}}; see: paas cluster what-if"},
+		Summary: "the cluster no longer survives the loss of every single {{loss}}"},
 	{Name: alertFloatingUnheld, Severity: SeverityCritical, For: 30 * time.Second, Query: `paas_floating_address_held == 0`,
-		Summary: "no router holds the floating address; see: paas cluster status"},
+		Summary: "no router holds the floating address"},
 	{Name: "replicas-missing", Severity: SeverityCritical, For: 5 * time.Minute,
 		Query:   `paas_app_instances_wanted - on (app, process) paas_app_instances{state="healthy"} > 0`,
 		Summary: "{{value}} replicas of {{app}}'s {{process}} are missing"},
 	{Name: alertNotResponding, Severity: SeverityCritical, For: 10 * time.Second,
 		Query:   `max by (app) (paas_instance_hung) == 1 or time() - max by (app) (paas_instance_hang_restart_timestamp_seconds) < 600`,
-		Summary: "a replica of {{app}} stopped responding to requests; see: paas ps -a {{app}}"},
+		Summary: "a replica of {{app}} stopped responding to requests"},
 	{Name: "crash-loop", Severity: SeverityCritical,
 		Query:   `round(max by (app, process) (increase(paas_instance_restarts_total[10m]))) >= 3`,
 		Summary: "a replica of {{app}}'s {{process}} restarted {{value}} times in 10 minutes"},
@@ -66,28 +73,28 @@ var defaultAlertRules = []AlertRule{
 		Summary: "{{app}}'s {{process}} ran out of memory"},
 	{Name: alertMemoryHigh, Severity: SeverityWarning, For: time.Minute,
 		Query:   `round(100 * max by (app, process) (paas_instance_memory_resident_bytes / paas_instance_memory_limit_bytes)) >= 90`,
-		Summary: "a replica of {{app}}'s {{process}} uses {{value}}% of its memory limit; see: paas ps suggest -a {{app}}"},
+		Summary: "a replica of {{app}}'s {{process}} uses {{value}}% of its memory limit"},
 	{Name: "release-crashed", Severity: SeverityWarning, Query: `time() - paas_app_relapse_timestamp_seconds < 3600`,
 		Summary: "the latest release of {{app}} crashed soon after it went live and was rolled back"},
 	{Name: "release-worse", Severity: SeverityWarning, Query: `time() - paas_app_canary_failure_timestamp_seconds < 3600`,
 		Summary: "the latest release of {{app}} failed as a canary: the previous release is still live"},
 	{Name: "deploy-failed", Severity: SeverityWarning, Query: `paas_app_deploy_failed == 1`,
-		Summary: "the latest deploy of {{app}} failed; see: paas events -a {{app}}"},
+		Summary: "the latest deploy of {{app}} failed"},
 	{Name: alertDataRollback, Severity: SeverityCritical, For: 45 * time.Second, // longer than TrialTime, to ignore a single restart
 		Query:   `paas_app_needs_data_rollback == 1`,
-		Summary: "{{app}} no longer starts after a failed update; to restore its earlier data: paas rollback --with-data -a {{app}}"},
+		Summary: "{{app}} no longer starts after a failed update"},
 	{Name: alertSourceFailing, Severity: SeverityWarning, For: 10 * time.Minute, Query: `paas_source_failing == 1`,
-		Summary: "the Git source of {{app}} rejects its credentials or cannot be read; see: paas source -a {{app}}"},
+		Summary: "the Git source of {{app}} rejects its credentials or cannot be read"},
 	{Name: alertProjectSource, Severity: SeverityWarning, For: 10 * time.Minute, Query: `paas_project_source_failing == 1`,
-		Summary: "the Git source of project {{project}} rejects its credentials or cannot be read; see: paas source -p {{project}}"},
+		Summary: "the Git source of project {{project}} rejects its credentials or cannot be read"},
 	{Name: alertCommitHeld, Severity: SeverityWarning, Query: `paas_commit_held == 1`,
-		Summary: "a commit of {{source}} waits for approval; see: paas help effects"},
+		Summary: "a commit of {{source}} waits for approval"},
 	{Name: alertImageOutdated, Severity: SeverityWarning, Query: `paas_app_image_outdated == 1`,
-		Summary: "a newer image of {{app}} is available and was not deployed; see: paas updates list -a {{app}}"},
+		Summary: "a newer image of {{app}} is available and was not deployed"},
 	{Name: "job-failed", Severity: SeverityWarning, Query: `paas_job_failed == 1`,
-		Summary: "the latest run of {{app}}'s job {{process}} failed; see: paas jobs history {{process}} -a {{app}}"},
+		Summary: "the latest run of {{app}}'s job {{process}} failed"},
 	{Name: "job-late", Severity: SeverityWarning, Query: `paas_job_late_seconds / 60 > 10`,
-		Summary: "{{app}}'s job {{process}} is {{value}} minutes late; see: paas jobs -a {{app}}"},
+		Summary: "{{app}}'s job {{process}} is {{value}} minutes late"},
 	{Name: "error-rate", Severity: SeverityCritical, For: 2 * time.Minute,
 		Query: `100 * sum by (app) (rate(paas_router_requests_total{code_class="5xx"}[5m])) / sum by (app) (rate(paas_router_requests_total[5m])) > 5` +
 			` and sum by (app) (increase(paas_router_requests_total{code_class="5xx"}[5m])) >= 10`,
@@ -107,7 +114,7 @@ var defaultAlertRules = []AlertRule{
 	{Name: "disk-full", Severity: SeverityCritical, For: 2 * time.Minute,
 		Query: `100 * paas_node_filesystem_free_bytes / paas_node_filesystem_size_bytes < 10` +
 			` or 100 * paas_node_filesystem_free_inodes / paas_node_filesystem_inodes < 10`,
-		Summary: "{{path}} on node {{node}} has {{value}}% free space or inodes; see: paas nodes disk {{node}}"},
+		Summary: "{{path}} on node {{node}} has {{value}}% free space or inodes"},
 	{Name: "backup-age", Severity: SeverityWarning, Query: `(time() - paas_backup_timestamp_seconds) / 86400 > 7`,
 		Summary: "the latest backup is {{value}} days old"},
 	{Name: "backup-failed", Severity: SeverityCritical, For: 15 * time.Minute, Query: `paas_backup_failed == 1`,
@@ -118,7 +125,7 @@ var defaultAlertRules = []AlertRule{
 	{Name: "volume-unwritable", Severity: SeverityCritical, For: 30 * time.Second, Query: `paas_volume_unwritable == 1`,
 		Summary: "volume {{volume}} of {{app}} on node {{node}} is not writable: its disk is {{reason}}"},
 	{Name: alertWritesLost, Severity: SeverityWarning, Query: `time() - paas_volume_reset_timestamp_seconds < 3600`,
-		Summary: "volume {{volume}} of {{app}} was reset to older data, and lacks any later writes; see: paas events -a {{app}}"},
+		Summary: "volume {{volume}} of {{app}} was reset to older data, and lacks any later writes"},
 	{Name: "data-backup-gap", Severity: SeverityWarning, Query: `paas_volume_backup_gap == 1`,
 		Summary: "point-in-time recovery of {{app}} has a gap"},
 	{Name: "data-backup-late", Severity: SeverityCritical, Query: `paas_volume_backup_overdue_seconds / 60 > 30`,
@@ -138,7 +145,7 @@ var defaultAlertRules = []AlertRule{
 		Summary: "automatic failover of {{app}} is still paused"},
 	{Name: alertConnections, Severity: SeverityWarning, For: time.Minute,
 		Query:   `round(max by (app) (100 * paas_router_connections / paas_router_connections_limit)) >= 80`,
-		Summary: "{{app}} is using {{value}}% of its WebSockets and event streams on a router; see: paas help router"},
+		Summary: "{{app}} is using {{value}}% of its WebSockets and event streams on a router"},
 	{Name: "database-connections", Severity: SeverityWarning, For: 2 * time.Minute,
 		Query:   `100 * paas_service_connections / paas_service_connections_limit > 85`,
 		Summary: "{{app}} is using {{value}}% of its connections"},
@@ -146,8 +153,7 @@ var defaultAlertRules = []AlertRule{
 		Query:   `100 * paas_service_size_bytes / paas_service_size_limit_bytes > 85`,
 		Summary: "{{app}} is {{value}}% full"},
 	{Name: "metrics-store-full", Severity: SeverityWarning, Query: `paas_metrics_series_dropped > 0`,
-		Summary: "the metrics store on {{node}} is full and drops {{value}} series: add memory or a remote write drain; " +
-			"see: paas help metrics store"},
+		Summary: "the metrics store on {{node}} is full and drops {{value}} series: add memory or a remote write drain"},
 	{Name: AlertNoMetrics, Severity: SeverityCritical, For: 5 * time.Minute, Query: `absent(paas_servers)`,
 		Summary: "metrics are unavailable, so alerts about replicas and requests, and custom rules, cannot fire"},
 }

@@ -7,6 +7,7 @@ type EventArgs struct {
 	Project ProjectName `json:"project,omitempty" doc:"The project of a commit that was not deployed"`
 	Reason  string      `json:"reason,omitempty" doc:"Why a commit was not deployed, or how a one-off job ended"`
 	Result  RunStatus   `json:"result,omitempty" doc:"The result of a one-off job"`
+	Fix     *Fix        `json:"fix,omitempty" doc:"The command with which the text ends"`
 }
 
 // Arguments returns e.Args. For an event from before LevelCauses, it reads them from the sentence of that time, which

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Fix is one thing that a user can do about an error. The CLI prints its command or flags, the dashboard names the page
+// Fix is one thing that a user can do about an error or a warning. The CLI prints its command or flags, the dashboard names the page
 // or field that does the same, and the MCP server names the tool. It has a Command, Flags, or neither.
 type Fix struct {
 	// Text is a clause that fits each of those clients, such as "detach it first".
@@ -80,16 +80,75 @@ func (f Fix) Words() []string {
 	return words[min(1, len(words)):]
 }
 
-// Fixes are the lines of a hint.
+// After returns f with a clause before its text, such as the warning that f addresses.
+func (f Fix) After(format string, args ...any) Fix {
+	f.Text = strings.TrimSuffix(fmt.Sprintf(format, args...)+"; "+f.Text, "; ")
+	return f
+}
+
+// IfCommand returns f for an optional field, or nil if it has no command.
+func (f Fix) IfCommand() *Fix {
+	if f.Command == "" {
+		return nil
+	}
+	return &f
+}
+
+// List returns f as a list, which is empty for nil.
+func (f *Fix) List() Fixes {
+	if f == nil {
+		return nil
+	}
+	return Fixes{*f}
+}
+
+// Fixes are the lines of a hint, or a list of warnings.
 type Fixes []Fix
 
-// String returns the hint for a terminal.
-func (all Fixes) String() string {
-	lines := make([]string, len(all))
-	for i, f := range all {
-		lines[i] = f.String()
+// TextOnly returns a fix without a command for each text that is not empty.
+func TextOnly(texts ...string) (all Fixes) {
+	for _, text := range texts {
+		if text != "" {
+			all = append(all, Fix{Text: text})
+		}
 	}
-	return strings.Join(lines, "\n")
+	return all
+}
+
+// String returns the hint for a terminal.
+func (all Fixes) String() string { return strings.Join(all.Lines(), "\n") }
+
+// Lines returns each fix as a line for a terminal.
+func (all Fixes) Lines() (lines []string) {
+	for _, f := range all {
+		lines = append(lines, f.String())
+	}
+	return lines
+}
+
+// Commands returns the fixes that have a command. The API sends them next to the Lines of a list of warnings.
+func (all Fixes) Commands() (found Fixes) {
+	for _, f := range all {
+		found = append(found, f.IfCommand().List()...)
+	}
+	return found
+}
+
+// Of returns the fix that prints as line. If there is none, the result has only that text.
+func (all Fixes) Of(line string) Fix {
+	if i := slices.IndexFunc(all, func(f Fix) bool { return f.String() == line }); i >= 0 {
+		return all[i]
+	}
+	return Fix{Text: line}
+}
+
+// Edit returns a copy in which edit has changed each text and command.
+func (all Fixes) Edit(edit func(string) string) Fixes {
+	all = slices.Clone(all)
+	for i, f := range all {
+		all[i].Text, all[i].Command = edit(f.Text), edit(f.Command)
+	}
+	return all
 }
 
 // Or returns all, followed by an alternative. Either may be empty.
@@ -137,14 +196,14 @@ func (e *Error) WithoutFlag(name string) *Error {
 	return e.WithFixes(Fix{Flags: []Flag{{Name: name}}, Omit: true})
 }
 
-// AllFixes returns the fixes of e. A hint that does not follow from fixes, such as that of an older node, becomes one
-// fix that has only text. The caller must not change the result.
-func (e *Error) AllFixes() Fixes {
-	switch {
-	case e.Hint == "":
-		return nil
-	case e.Fixes != nil && e.Fixes.String() == e.Hint:
-		return slices.Clip(*e.Fixes)
+// AllFixes returns the fixes of e; see FixesOf.
+func (e *Error) AllFixes() Fixes { return FixesOf(e.Hint, e.Fixes) }
+
+// FixesOf returns the fixes from which a hint follows. Any other hint, such as that of an older node, becomes one fix that
+// has only text. The caller must not change the result.
+func FixesOf(hint string, fixes *Fixes) Fixes {
+	if hint != "" && fixes != nil && fixes.String() == hint {
+		return slices.Clip(*fixes)
 	}
-	return Fixes{{Text: e.Hint}}
+	return TextOnly(hint)
 }

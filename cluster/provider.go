@@ -131,7 +131,7 @@ func (p *Provider) Validate() error {
 		strings.ContainsFunc(p.ClientID, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return Invalid("client_id", "the client ID %s is not valid", Quote(p.ClientID)).
 			Because("it must be 1 to %d printable ASCII characters without spaces", maxProviderText).
-			WithHint("register paas as a client at the identity provider, and pass its ID: --client-id ID")
+			WithFlags("register paas as a client at the identity provider, and pass its ID", "client-id=ID")
 	}
 	if err := ValidateLine("groups claim", p.GroupsClaim); err != nil {
 		return err

@@ -123,7 +123,7 @@ func (id ReviewID) Validate() error {
 		return ValidateBranch(branch)
 	}
 	if n, err := strconv.Atoi(string(id)); err != nil || n < 1 || PullRequestReview(n) != id {
-		return Invalid("review", "%s is not the number of a pull request", Quote(string(id))).WithHint("list them: paas reviews")
+		return Invalid("review", "%s is not the number of a pull request", Quote(string(id))).WithFix("list them", "paas reviews")
 	}
 	return nil
 }

@@ -38,8 +38,10 @@ const (
 	calmPercent = 2
 )
 
-// FreeSpaceAdvice is the hint for a disk that is low on space.
-const FreeSpaceAdvice = "see what uses the disk, and delete caches: paas nodes disk --free"
+// FreeSpace returns the fix for a disk that is low on space.
+func FreeSpace() Fix {
+	return NewFix("see what uses the disk, and delete caches", "paas nodes disk --free")
+}
 
 // Space is one file system of a node as it was last measured. It is memory of
 // the leader, never part of a State.

@@ -56,8 +56,8 @@ func Plan(ctx context.Context, c Planner, file *compose.Result) (plan *api.Proje
 	}
 	if plan.ParentRoles && !file.NamesProject() {
 		plan.Verdict, plan.Refusals = nil, append(plan.Refusals, api.PlanNote{Key: "name",
-			Text: fmt.Sprintf("%s is an environment of project %s, whose users could read all that this file sets", plan.Project, plan.Parent),
-			Hint: "give this project another name, or select the environment: paas plan -p " + string(plan.Project)})
+			Text: fmt.Sprintf("%s is an environment of project %s, whose users could read all that this file sets", plan.Project, plan.Parent)}.
+			WithFix("give this project another name, or select the environment", "paas plan -p %s", plan.Project))
 	}
 	plan.Notes, plan.Refusals = slices.Concat(file.Notes, plan.Notes), slices.Concat(file.Refusals, plan.Refusals)
 	for _, notes := range [][]api.PlanNote{plan.Notes, plan.Refusals} {
@@ -95,12 +95,12 @@ func Refusal(plan *api.ProjectPlan) error {
 		if n := len(plan.Refusals) - 1; n > 0 {
 			more = fmt.Sprintf(" (and %d more)", n)
 		}
-		return cluster.Invalid("plan_refused", message).Because("%s: %s%s", Place(first), first.Text, more).WithHint(first.Hint)
+		return cluster.Invalid("plan_refused", message).Because("%s: %s%s", Place(first), first.Text, more).WithFixes(first.AllFixes()...)
 	case plan.Verdict != nil && len(plan.Verdict.Unplaced) > 0:
 		first := plan.Verdict.Unplaced[0]
 		return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", message).
 			Because("no node has room for %s.%d of %s", first.Type, first.Slot, first.App).
-			WithHint("lower the reservation that the plan names, or add a node: paas join create")
+			WithFix("lower the reservation that the plan names, or add a node", "paas join create")
 	}
 	return nil
 }

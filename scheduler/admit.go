@@ -50,7 +50,7 @@ type Shortage struct {
 // Refuse returns e with the reason, and with the hint for a lack of disk space if that is the cause.
 func (s *Shortage) Refuse(e *cluster.Error) *cluster.Error {
 	if s.Disk {
-		e = e.WithHint(cluster.FreeSpaceAdvice)
+		e = e.WithFixes(cluster.FreeSpace())
 	}
 	return e.Because("%s", s.Reason)
 }

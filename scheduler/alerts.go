@@ -91,7 +91,7 @@ func Alerts(
 				firing++
 				begun = append(begun, cluster.Alert{ID: alertID(key, now), Rule: f.Rule.Name, Labels: c.Labels,
 					Severity: f.Rule.Severity,
-					Summary:  c.Summary(&f.Rule), Since: since})
+					Summary:  c.Summary(&f.Rule), Fix: f.Rule.FixFor(c.Labels), Since: since})
 			}
 		}
 	}

@@ -184,7 +184,7 @@ func PickNode(s *cluster.State, proc cluster.Process, arch string, running ...On
 	reasons := explainHosts(w.hosts, d, nil)
 	return "", cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node can run the process").
 		Because("%s", strings.Join(reasons, "; ")).
-		WithHint("check the free capacity with: paas nodes")
+		WithFix("check the free capacity", "paas nodes")
 }
 
 // freest returns the host with the most free memory of those that suit, or nil.

@@ -196,7 +196,7 @@ func PickJobNode(s *cluster.State, app *cluster.App, t cluster.ProcessType) (clu
 	node, reasons := p.placeRun(app, t)
 	if node == "" {
 		return "", cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node can run job %s", t).
-			Because("%s", strings.Join(reasons, "; ")).WithHint("check the free capacity with: paas nodes")
+			Because("%s", strings.Join(reasons, "; ")).WithFix("check the free capacity", "paas nodes")
 	}
 	return node, nil
 }

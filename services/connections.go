@@ -3,7 +3,6 @@ package services
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"paas/cluster"
 	"paas/cluster/format"
@@ -57,7 +56,7 @@ func (r *Recipe) WithConnections(plan Plan, limit int) (Plan, error) {
 // ConnectionWarnings returns a warning for each database whose connection limit its linked apps can exceed. It checks
 // name if that is a database, and otherwise the databases that name is linked to. A limit that only a rollout can exceed
 // is left to the production checklist, because new replicas rarely fill their pools at once.
-func ConnectionWarnings(st *cluster.State, name cluster.AppName) (warnings []string) {
+func ConnectionWarnings(st *cluster.State, name cluster.AppName) (warnings cluster.Fixes) {
 	app, err := st.App(name)
 	if err != nil {
 		return nil
@@ -70,7 +69,13 @@ func ConnectionWarnings(st *cluster.State, name cluster.AppName) (warnings []str
 	}
 	for _, name := range names {
 		if d, limited := DemandOn(st, name); limited && (d.Replicas*poolSize > d.Available || d.poolIsFull()) {
-			warnings = append(warnings, d.String()+"; keep pools smaller, or "+strings.Join(d.Remedies(), ", or "))
+			remedies := d.Remedies()
+			remedies[0].Text = "keep pools smaller, or " + remedies[0].Text
+			warnings = append(warnings, remedies[0].After("%s", d))
+			for _, other := range remedies[1:] {
+				other.Text = fmt.Sprintf("to need fewer connections to %s, %s", name, other.Text)
+				warnings = append(warnings, other)
+			}
 		}
 	}
 	return warnings
@@ -155,22 +160,22 @@ func (d Demand) String() string {
 		d.Database, d.Available, from, format.Count(d.Replicas, "replica"), poolSize, d.Replicas*poolSize, (d.Replicas+d.Surge)*poolSize)
 }
 
-// Remedies returns the ways to make d fit. Each ends with its command.
-func (d Demand) Remedies() []string {
-	all := []string{fmt.Sprintf("raise the plan and the limit: paas databases scale %s --help", d.Database)}
+// Remedies returns the ways to make d fit.
+func (d Demand) Remedies() cluster.Fixes {
+	all := cluster.Fixes{cluster.NewFix("raise the plan and the limit", "paas databases scale %s --help", d.Database)}
 	for raised := d; raised.plan.ConnectionLimit() < d.plan.mostConnections(); {
 		raised.plan.Connections = raised.plan.ConnectionLimit() + 1
 		if raised.Available = d.availableOn(raised.plan); raised.Fits() {
-			all[0] = fmt.Sprintf("raise the limit: paas databases scale %s --connections %d", d.Database, raised.plan.Connections)
+			all[0] = cluster.NewFix("raise the limit", "paas databases scale %s --connections %d", d.Database, raised.plan.Connections)
 			break
 		}
 	}
 	switch {
 	case d.largest == "" || d.poolIsFull():
 	case d.hasPool:
-		all = append(all, fmt.Sprintf("use its connection pool: paas link %s %s --pool", d.largest, d.Database))
+		all = append(all, cluster.NewFix("use its connection pool", "paas link %s %s --pool", d.largest, d.Database))
 	default:
-		all = append(all, "add a connection pool: paas help pgbouncer")
+		all = append(all, cluster.NewFix("add a connection pool", "paas help pgbouncer"))
 	}
 	return all
 }

@@ -50,7 +50,7 @@ func TestReplicasThatCanExceedTheConnectionLimitAreWarnedOf(t *testing.T) {
 		"more than the plan": {"postgres", cluster.App{Autoscale: scalesTo(99)}, "raise the plan"},
 		"stopped":            {"postgres", cluster.App{Autoscale: scalesTo(9), Stopped: []cluster.ProcessType{"web"}}, ""},
 		"pool offered": {"postgres", cluster.App{Autoscale: scalesTo(9)}, "and 130 during a deployment; keep pools smaller, or raise the limit: " +
-			"paas databases scale db --connections 133, or add a connection pool"},
+			"paas databases scale db --connections 133\nto need fewer connections to db, add a connection pool"},
 		"pooled":    {"postgres", cluster.App{Autoscale: scalesTo(79), Links: pooled}, ""},
 		"full pool": {"postgres", cluster.App{Autoscale: scalesTo(99), Links: pooled}, "the pool of db accepts 1000 clients, but up to 124 replicas"},
 		"no limit":  {"valkey", cluster.App{Autoscale: scalesTo(99)}, ""},
@@ -71,7 +71,7 @@ func TestReplicasThatCanExceedTheConnectionLimitAreWarnedOf(t *testing.T) {
 				Processes: map[cluster.ProcessType]cluster.Process{"web": {}, "worker": {}, "release": {}}})
 		}
 		for _, asked := range []cluster.AppName{"db", "blog", "shop"} {
-			got := strings.Join(ConnectionWarnings(d.State(), asked), "\n")
+			got := ConnectionWarnings(d.State(), asked).String()
 			if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 				t.Errorf("%s: %s has the warning %q, want %q", name, asked, got, c.want)
 			}

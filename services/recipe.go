@@ -135,13 +135,13 @@ func Find(kind string) (*Recipe, error) {
 	if i := slices.IndexFunc(all, func(r *Recipe) bool { return r.Kind == kind }); i >= 0 {
 		return all[i], nil
 	}
-	hint := "choose one of: " + strings.Join(Kinds(), ", ")
+	fix := cluster.Fix{Text: "choose one of: " + strings.Join(Kinds(), ", ")}
 	for _, r := range all {
 		if slices.Contains(r.Aliases, strings.ToLower(kind)) {
-			hint = "use " + r.Kind + ", which is compatible: paas databases create " + r.Kind + " NAME"
+			fix = cluster.NewFix("use "+r.Kind+", which is compatible", "paas databases create %s NAME", r.Kind)
 		}
 	}
-	return nil, cluster.Invalid("service_kind", "unknown database kind").WithHint(hint)
+	return nil, cluster.Invalid("service_kind", "unknown database kind").WithFixes(fix)
 }
 
 // Service describes a new service of a version; "" means the default. An unknown version is an error of KindInvalid.

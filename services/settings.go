@@ -97,18 +97,21 @@ func (r *Recipe) Restarts(release *cluster.Release, next cluster.Service) bool {
 
 // SettingsWarnings describes the stored settings of db that do not do what users expect with its current release. A failed
 // restart leaves those that were meant for the next release.
-func (r *Recipe) SettingsWarnings(db *cluster.App, release *cluster.Release) (warnings []string) {
+func (r *Recipe) SettingsWarnings(db *cluster.App, release *cluster.Release) (warnings cluster.Fixes) {
 	s := db.Service.InRelease(release)
 	if r.Restarts(release, s) {
-		warnings = append(warnings, fmt.Sprintf("%s runs the scripts of an older paas, which ignore its settings; run: paas databases upgrade %[1]s", db.Name))
+		warnings = append(warnings, cluster.NewFix("upgrade it", "paas databases upgrade %s", db.Name).
+			After("%s runs the scripts of an older paas, which ignore its settings", db.Name))
 	}
 	plan := PlanOf(s, release)
 	_, large := r.Fitting(s.Settings, plan)
 	for _, name := range large {
-		warnings = append(warnings, fmt.Sprintf("%s is too large for plan %s; run: paas databases config %s %[1]s=SIZE", name, plan, db.Name))
+		warnings = append(warnings, cluster.NewFix("lower it", "paas databases config %s %s=SIZE", db.Name, name).
+			After("%s is too large for plan %s", name, plan))
 	}
 	if s.Cache && s.Settings["maxmemory-policy"] == "noeviction" {
-		warnings = append(warnings, fmt.Sprintf("%s evicts nothing, but it is still a cache: paas does not protect its data by default", db.Name))
+		warnings = append(warnings,
+			cluster.Fix{Text: string(db.Name) + " evicts nothing, but it is still a cache: paas does not protect its data by default"})
 	}
 	return warnings
 }
@@ -146,22 +149,22 @@ var reportedRE = cluster.Pattern(`(?m)^([a-z][\w.-]{0,62}) (normal|local|ignored
 
 // ParseSettings reads the output of ShowSettings in the database db. It returns the values of r.Settings, because others may
 // be secret, and a sorted warning for each change by a client.
-func (r *Recipe) ParseSettings(db cluster.AppName, output string) (current map[string]string, warnings []string) {
+func (r *Recipe) ParseSettings(db cluster.AppName, output string) (current map[string]string, warnings cluster.Fixes) {
 	current = map[string]string{}
 	for _, line := range reportedRE().FindAllStringSubmatch(output, -1) {
-		name, origin, advice := line[1], line[2], ""
+		name, origin, fix := line[1], line[2], cluster.Fix{}
 		if _, offered := r.Settings[name]; offered {
-			current[name], advice = line[3], fmt.Sprintf("; instead, run: paas databases config %s %s=VALUE", db, name)
+			current[name], fix = line[3], cluster.NewFix("instead, use the setting", "paas databases config %s %s=VALUE", db, name)
 		} else if r.Manages(name) {
-			advice = "; undo that, because backups, replication or logins depend on it"
+			fix.Text = "undo that, because backups, replication or logins depend on it"
 		}
 		switch origin {
 		case "local":
-			warnings = append(warnings, name+" "+r.LocalChange+advice)
+			warnings = append(warnings, fix.After("%s %s", name, r.LocalChange))
 		case "ignored":
-			warnings = append(warnings, fmt.Sprintf("the change of %s inside the database has no effect: paas overrides it%s", name, advice))
+			warnings = append(warnings, fix.After("the change of %s inside the database has no effect: paas overrides it", name))
 		}
 	}
-	slices.Sort(warnings)
+	slices.SortFunc(warnings, func(a, b cluster.Fix) int { return strings.Compare(a.Text, b.Text) })
 	return current, warnings
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"testing"
 
@@ -111,7 +110,7 @@ func TestOnlyTheValuesOfOfferedSettingsAreShown(t *testing.T) {
 	r, _ := Find("postgres")
 	current, warnings := r.ParseSettings("db", "work_mem local 8MB\narchive_command ignored hunter2\njit normal off\n")
 	if !maps.Equal(current, map[string]string{"work_mem": "8MB", "jit": "off"}) || len(warnings) != 2 ||
-		slices.ContainsFunc(warnings, func(w string) bool { return strings.Contains(w, "hunter2") }) {
+		strings.Contains(warnings.String(), "hunter2") {
 		t.Errorf("got %v, %q", current, warnings)
 	}
 }
@@ -131,7 +130,7 @@ func TestSettingsThatMisleadHaveAWarning(t *testing.T) {
 	warnings := func(s cluster.Service, plan Plan) string {
 		r, _ := Find(s.Kind)
 		processes, _ := r.Release(s, plan)
-		return fmt.Sprint(r.SettingsWarnings(&cluster.App{Name: "db", Service: &s}, &cluster.Release{Processes: processes}))
+		return fmt.Sprint(r.SettingsWarnings(&cluster.App{Name: "db", Service: &s}, &cluster.Release{Processes: processes}).Lines())
 	}
 	for want, got := range map[string]string{
 		"[]":                      warnings(s, plans[1]),

@@ -147,12 +147,12 @@ func (s *Store) notLeading(err error) error {
 }
 
 func logWrite(err error) error {
-	hint := "free some space on the server's data disk; the server then recovers automatically"
+	fix := cluster.Fix{Text: "free some space on the server's data disk; the server then recovers automatically"}
 	if errors.Is(err, errLogGone) {
-		hint = "put the file back, or restore a backup: paas help missing-state"
+		fix = cluster.NewFix("put the file back, or restore a backup", "paas help missing-state")
 	}
 	return cluster.Errorf(cluster.KindUnavailable, "log_write", "the change could not be written to disk").
-		Because("%v", err).WithHint(hint).Wrap(err)
+		Because("%v", err).WithFixes(fix).Wrap(err)
 }
 
 // codeNotLeader and codeNotRead are the codes of errors of a server that did not lead when

@@ -40,7 +40,7 @@ func (c *Handler) Connect(ctx context.Context, in mesh.ConnectRequest, t mesh.Te
 	if err != nil {
 		return 0, cluster.Errorf(cluster.KindUnavailable, "port", "cannot connect to %s on port %d", in.Instance, in.Port).
 			Because("nothing is listening on the port, or only on 127.0.0.1").
-			WithHint("listen on 0.0.0.0; check the logs with: paas logs -a " + string(in.App)).Wrap(err)
+			WithFix("listen on 0.0.0.0; check the logs", "paas logs -a %s", in.App).Wrap(err)
 	}
 	return 0, relay(ctx, t, conn.(*net.TCPConn))
 }

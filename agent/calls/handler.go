@@ -75,7 +75,7 @@ func (c *Handler) CheckHost(ctx context.Context) []mesh.HostCheck {
 }
 
 func notRunning(app cluster.AppName, instance string) error {
-	return cluster.Conflict("instance", "%s is not running", instance).WithHint("list replicas with: paas ps -a " + string(app))
+	return cluster.Conflict("instance", "%s is not running", instance).WithFix("list replicas", "paas ps -a %s", app)
 }
 
 // terminalError turns an engine error into a message for users.

@@ -55,7 +55,7 @@ func (c *Handler) importVolume(ctx context.Context, dir string, in mesh.VolumeRe
 	result, err := snapshot.Import(dir, from, like)
 	if errors.Is(err, snapshot.ErrDiskFull) {
 		return cluster.Conflict("volume_archive", "nothing was imported").Because("%s", oneLine(err.Error())).
-			WithHint("it needs room for both the old and the new files; look for volumes to destroy: paas volumes -a " + string(in.App))
+			WithFix("it needs room for both the old and the new files; look for volumes to destroy", "paas volumes -a %s", in.App)
 	}
 	if err != nil {
 		return cluster.Invalid("volume_archive", "nothing was imported").Because("%s", oneLine(err.Error())).

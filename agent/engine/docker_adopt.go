@@ -87,7 +87,7 @@ func (d *Docker) AdoptVolume(ctx context.Context, in mesh.AdoptRequest) error {
 		return v.Name == in.Volume.Held.DockerName && v.cluster() == in.Volume.Cluster
 	})
 	if i < 0 || in.Volume.Cluster == d.cluster {
-		return refused.Because("it has been adopted or removed meanwhile").WithHint("see: paas volumes orphans")
+		return refused.Because("it has been adopted or removed meanwhile").WithDetails("", "paas volumes orphans")
 	}
 	users, err := d.containersWith(ctx, "volume", all[i].Name)
 	if err == nil {

@@ -53,7 +53,7 @@ func (e *Endpoint) Serve(ctx context.Context, web *mesh.Handover) error {
 func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path != "/metrics" || r.Method != http.MethodGet && r.Method != http.MethodHead {
 		rest.WriteProblem(w, cluster.NotFound("route", "this node only serves GET /metrics").
-			Because("it is an agent, not a server").WithHint("send the request to a server; list them with: paas nodes"), "")
+			Because("it is an agent, not a server").WithFix("send the request to a server; list them", "paas nodes"), "")
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), responseTimeout)
@@ -62,8 +62,7 @@ func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil { // err names hosts, so it is not shown to unauthenticated callers
 		e.log.Debug("no server returned this node's metrics", "err", err)
 		rest.WriteProblem(w, cluster.Errorf(cluster.KindUnavailable, "no_server", "this node's metrics are unavailable").
-			Because("it cannot reach any server").WithHint("try again; if the problem persists, run on a server: "+
-			"paas doctor"), "")
+			Because("it cannot reach any server").WithFix("try again; if the problem persists, run on a server", "paas doctor"), "")
 		return
 	}
 	defer resp.Body.Close()

@@ -119,7 +119,7 @@ func (c *Client) unreachableError(ctx context.Context, err error) error {
 		return unavailable("tls", "the server at %s does not use TLS", c.base.Host).WithHint("check the address and port")
 	}
 	return unavailable("unreachable", "cannot reach the server at %s", c.base.Host).Because("%s", RootCause(err)).
-		WithHint(c.startHint())
+		WithFixes(c.startFix())
 }
 
 // isWrongProtocol reports whether the peer speaks TLS but does not offer the API's protocols.
@@ -133,12 +133,12 @@ func isWrongProtocol(err error) bool {
 	return errors.As(err, &op) && op.Op == "remote error" && op.Err.Error() == "tls: no application protocol"
 }
 
-// startHint returns the hint for an unreachable server. It suggests starting the server only if that is local.
-func (c *Client) startHint() string {
+// startFix returns the fix for an unreachable server. It suggests starting the server only if that is local.
+func (c *Client) startFix() cluster.Fix {
 	if ip, err := netip.ParseAddr(c.base.Hostname()); c.base.Hostname() == "localhost" || err == nil && ip.Unmap().IsLoopback() {
-		return "is the server running? start it: paas up"
+		return cluster.NewFix("is the server running? start it", "paas up")
 	}
-	return "check that the server is running and that no firewall blocks the port"
+	return cluster.Fix{Text: "check that the server is running and that no firewall blocks the port"}
 }
 
 // InterruptedError converts a transport error in the middle of a response into an error for users.

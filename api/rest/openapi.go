@@ -14,7 +14,7 @@ import (
 
 // schemaName is the name of a type, except that Fix is taken by the fixes of a diagnosis.
 func schemaName(t reflect.Type, hint string) string {
-	if t == reflect.TypeFor[cluster.Fix]() {
+	if t == reflect.TypeFor[cluster.Fix]() || t == reflect.TypeFor[*cluster.Fix]() {
 		return "ErrorFix"
 	}
 	return huma.DefaultSchemaNamer(t, hint)

@@ -28,7 +28,7 @@ func ServeSocket[T any](c echo.Context, run func(context.Context, cluster.AppNam
 	r := c.Request()
 	if !c.IsWebSocket() {
 		return refuse(http.StatusUpgradeRequired, cluster.Invalid("upgrade", "this route requires a WebSocket").
-			WithHint("use: paas run, exec, cp or proxy"))
+			WithHint("use the CLI's run, exec, cp or proxy"))
 	}
 	app := AppOf(c)
 	// The gate has already refused foreign origins.

@@ -29,6 +29,8 @@ type AppJSON struct {
 	Addons []string
 	// Warnings are for the pusher: what the file asks for and does not get.
 	Warnings []string
+	// Fixes has the commands of the warnings as data.
+	Fixes cluster.Fixes
 
 	cron []json.RawMessage
 }
@@ -246,7 +248,8 @@ func (a *AppJSON) warnScripts(f appJSONFields) {
 		for i := range names {
 			names[i] = plain.Quote(names[i])
 		}
-		warn("app.json: addons are ignored (%s); set their variables yourself: paas help config", strings.Join(names, ", "))
+		fix := cluster.NewFix("set their variables yourself", "paas help config").After("app.json: addons are ignored (%s)", strings.Join(names, ", "))
+		a.Warnings, a.Fixes = append(a.Warnings, fix.String()), append(a.Fixes, fix)
 	}
 }
 

@@ -155,7 +155,7 @@ func undetectedError(fsys fs.FS) error {
 			"= \""+string(MethodStatic)+"\""))
 	}
 	e = e.Because("its root has no %s; %s", lookedFor, describeAppFolders(apps))
-	return e.WithHint(strings.TrimPrefix(add+"\n"+chooseFolderHint(apps), "\n"))
+	return e.WithFixes(append(cluster.TextOnly(add), chooseFolder(apps)...)...)
 }
 
 // missingFileHint returns a hint on which file to add to a tree with the given files, or "" if they are in no known

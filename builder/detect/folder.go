@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"paas/cluster"
 )
 
 // Folder returns the folder of a source tree that contains the app. It is chosen, the app's setting, if that is set;
@@ -16,7 +18,7 @@ import (
 func Folder(fsys fs.FS, chosen string) (string, error) {
 	if chosen != "" {
 		return chosen, checkFolder(fsys, chosen,
-			"it is set in the app's settings", func(dir string) string { return "paas apps update --folder " + dir })
+			"it is set in the app's settings", func(text, dir string) cluster.Fix { return cluster.NewFix(text, "paas apps update --folder %s", dir) })
 	}
 	data, ok, err := ReadSmall(fsys, ManifestFile)
 	if err != nil || !ok {
@@ -29,13 +31,13 @@ func Folder(fsys fs.FS, chosen string) (string, error) {
 	return m.Build.Folder, checkFolder(fsys, m.Build.Folder, "it is set in paas.toml", inManifest)
 }
 
-// inManifest returns the line with which paas.toml chooses a folder.
-func inManifest(dir string) string {
-	return fmt.Sprintf("[build] folder = %q in paas.toml", strings.Trim(dir, "'"))
+// inManifest returns a fix that has the line with which paas.toml chooses a folder.
+func inManifest(text, dir string) cluster.Fix {
+	return cluster.Fix{Text: fmt.Sprintf("%s: [build] folder = %q in paas.toml", text, strings.Trim(dir, "'"))}
 }
 
-// checkFolder returns an error if dir is not a folder. choose formats the hint for selecting another folder.
-func checkFolder(fsys fs.FS, dir, why string, choose func(dir string) string) error {
+// checkFolder returns an error if dir is not a folder. choose returns the fix that selects another folder.
+func checkFolder(fsys fs.FS, dir, why string, choose func(text, dir string) cluster.Fix) error {
 	if IsDir(fsys, dir) {
 		return nil
 	}
@@ -49,7 +51,7 @@ func checkFolder(fsys fs.FS, dir, why string, choose func(dir string) string) er
 		return e.Because("%s, and no other directory looks like an app", why).
 			WithFix("to use the root directory", "paas apps update --folder \"\"")
 	}
-	return e.Because("%s; %s", why, describeAppFolders(apps)).WithHint("choose another directory: " + choose(apps[0].quoted()))
+	return e.Because("%s; %s", why, describeAppFolders(apps)).WithFixes(choose("choose another directory", apps[0].quoted()))
 }
 
 // appFolder is a folder that could be deployed as an app.
@@ -156,12 +158,12 @@ func describeAppFolders(apps []appFolder) string {
 	return "these directories look like apps: " + strings.Join(names, ", ")
 }
 
-// chooseFolderHint returns a hint on how to deploy one folder of a tree.
-func chooseFolderHint(apps []appFolder) string {
+// chooseFolder returns the ways to deploy one folder of a tree.
+func chooseFolder(apps []appFolder) cluster.Fixes {
 	dir := apps[0].quoted()
-	return "set the app directory: paas apps update --folder " + dir +
-		"\nor set it in the repository: " + inManifest(dir) +
-		"\nor deploy only that directory: paas deploy " + dir
+	return cluster.Fixes{cluster.NewFix("set the app directory", "paas apps update --folder %s", dir),
+		inManifest("or set it in the repository", dir),
+		cluster.NewFix("or deploy only that directory", "paas deploy %s", dir)}
 }
 
 // rejectOtherKeys rejects other settings in a paas.toml that sets [build] folder. They belong in that folder's paas.toml.

@@ -165,7 +165,7 @@ func (t tomlTable) check(key string, err error) {
 	if t.r.err == nil {
 		t.r.err = t.fail(key, "%s", e.Message).Because("%s", e.Reason)
 		if e.Hint != "" {
-			t.r.err = t.r.err.WithHint(e.Hint)
+			t.r.err = t.r.err.WithFixes(e.AllFixes()...)
 		}
 	}
 }

@@ -28,9 +28,9 @@ func (s Settings) WithPlatform(fsys fs.FS) (_ Settings, err error) {
 		return s, err
 	}
 	if folder := localPath(p.Folder); folder != "" && folder != "." && IsDir(fsys, folder) {
-		p.Warn("%s is ignored, because it describes another directory; to deploy that: paas apps update --folder %s",
-			p.Files[0], format.ShellQuote(folder))
-		*p = platform.Description{Warnings: p.Warnings[len(p.Warnings)-1:]}
+		fix := cluster.NewFix("to deploy that", "paas apps update --folder %s", format.ShellQuote(folder)).
+			After("%s is ignored, because it describes another directory", p.Files[0])
+		*p = platform.Description{Warnings: []string{fix.String()}, Fixes: cluster.Fixes{fix}}
 		return s, nil
 	}
 	docker := s.adoptDockerfile(fsys)

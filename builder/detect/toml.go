@@ -51,11 +51,11 @@ func readTOML(file string) (tomlTable, error) {
 			return tomlTable{}, FailedAt(ManifestFile, limit.Line, "%s", limit.Reason).WithFix("see the file format", "paas help paas.toml")
 		}
 		if p, ok := errors.AsType[toml.ParseError](err); ok {
-			line, hint := errorLine(text, p.Position), "fix the line; see the file format: paas help paas.toml"
+			line, fix := errorLine(text, p.Position), cluster.NewFix("fix the line; see the file format", "paas help paas.toml")
 			if lines := strings.Split(text, "\n"); line <= len(lines) && strings.ContainsAny(lines[max(line, 1)-1], typographicQuotes) {
-				hint = straightHint
+				fix = cluster.Fix{Text: straightHint}
 			}
-			return tomlTable{}, FailedAt(ManifestFile, line, "%s", p.Message).WithHint(hint).Wrap(err)
+			return tomlTable{}, FailedAt(ManifestFile, line, "%s", p.Message).WithFixes(fix).Wrap(err)
 		}
 		return tomlTable{}, FailedAt(ManifestFile, 0, "%s", strings.TrimPrefix(err.Error(), "toml: "))
 	}
@@ -86,8 +86,12 @@ func (t tomlTable) fail(key, format string, args ...any) *cluster.Error {
 
 // failHint is fail with a hint.
 func (t tomlTable) failHint(key, hint, format string, args ...any) {
+	t.failWithFix(key, cluster.Fix{Text: hint}, format, args...)
+}
+
+func (t tomlTable) failWithFix(key string, fix cluster.Fix, format string, args ...any) {
 	if t.r.err == nil {
-		t.r.err = t.fail(key, format, args...).WithHint(hint)
+		t.r.err = t.fail(key, format, args...).WithFixes(fix)
 	}
 }
 

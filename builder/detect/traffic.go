@@ -10,14 +10,14 @@ import (
 func readTraffic(process tomlTable, of cluster.ProcessType) *cluster.TrafficRules {
 	t := process.table("traffic")
 	if t.has("basic_auth") {
-		t.failHint("basic_auth", "set it on the app instead: paas traffic set --basic-auth NAME",
+		t.failWithFix("basic_auth", cluster.NewFix("set it on the app instead", "paas traffic set --basic-auth NAME"),
 			"basic auth cannot be set here, because passwords do not belong in git")
 	}
 	rules := &cluster.TrafficRules{}
 	t.decode(schema.Traffic(), rules)
 	rules.Uncached = t.has("cache") && !rules.Cached
 	if t.r.err == nil && t.has("sign_in") && !rules.SignIn {
-		t.failHint("sign_in", "remove the key, deploy, and run: paas traffic unset sign-in",
+		t.failWithFix("sign_in", cluster.NewFix("remove the key, deploy, and turn it off", "paas traffic unset sign-in"),
 			"sign-in cannot be turned off here, so that no deployment or rollback makes an app public")
 	}
 	if t.r.err == nil {

@@ -19,25 +19,25 @@ func (p *Plan) adviseOnData(fsys fs.FS, app App) {
 	}
 	commands := p.creationCommands(app)
 	if len(commands) > 0 && !app.Released {
-		p.warn("the source declares databases or volumes; to create them: %s", strings.Join(commands, " && "))
+		p.warnWithFix(cluster.NewFix("the source declares databases or volumes; to create them", "%s", strings.Join(commands, " && ")))
 	}
 	if file := p.Settings.AppJSON; file != nil && app.Released && !app.Linked &&
 		slices.ContainsFunc(file.Addons, new(platform.Description).AddDatabase) {
-		p.warn("app.json: addons are not created, and the app has no linked database; see: paas help databases")
+		p.warnWithFix(cluster.Details("app.json: addons are not created, and the app has no linked database", "paas help databases"))
 	}
 	p.adviseOnVariables(fsys, app)
 	unset := slices.DeleteFunc(slices.Clone(p.Settings.Platform.Unset), func(key string) bool { return app.Variables[key] })
 	if len(unset) > 0 && !app.Released {
-		p.warn("%s has no usable value for some variables; to set them: paas config set %s=…", p.Settings.Platform.Files[0],
-			strings.Join(unset, "=… "))
+		p.warnWithFix(cluster.NewFix("to set them", "paas config set %s=…", strings.Join(unset, "=… ")).
+			After("%s has no usable value for some variables", p.Settings.Platform.Files[0]))
 	}
 	sqlite := ""
 	if !app.Linked && (len(commands) == 0 || app.Released) {
 		sqlite = sqliteUser(fsys)
 	}
 	if sqlite != "" && !app.Mounts {
-		p.warn("%s uses SQLite, and each deployment or restart deletes a file in the container; link a database, or keep the file "+
-			"on a volume: paas help volumes", sqlite)
+		p.warnWithFix(cluster.NewFix("link a database, or keep the file on a volume", "paas help volumes").
+			After("%s uses SQLite, and each deployment or restart deletes a file in the container", sqlite))
 	}
 	if line := migrationCommand(fsys); line != "" && p.Recipe != nil && !p.migrates(fsys) {
 		p.warn("the app has migrations, but no command runs them; for a linked database, add this line to the Procfile: release: %s", line)

@@ -23,15 +23,16 @@ func (p *Plan) adviseOnHost(fsys fs.FS, app App) {
 	for _, pattern := range []string{"*/settings.py", "*/settings/prod*.py", "config/runtime.exs", "rel/env.sh.eex",
 		"config/environments/production.rb"} {
 		if content, file := text(fsys, pattern); hostVariableRE().MatchString(content) {
-			p.warn("%s reads a variable that another platform sets; if the app needs it: paas config set %s=…",
-				cluster.Quote(file), hostVariableRE().FindString(content))
+			p.warnWithFix(cluster.NewFix("if the app needs it", "paas config set %s=…", hostVariableRE().FindString(content)).
+				After("%s reads a variable that another platform sets", cluster.Quote(file)))
 		}
 	}
 	if settings, file := text(fsys, "*/settings.py"); strings.Count(settings, "ALLOWED_HOSTS") == 1 && localHostsRE().MatchString(settings) {
 		p.warn("%s allows only local hosts, so Django responds with 400; add the app's domain to ALLOWED_HOSTS", cluster.Quote(file))
 	}
 	if site := p.Found.Method == detect.MethodStatic || p.Recipe != nil && p.Recipe.Site; site && detect.IsFile(fsys, "Caddyfile") {
-		p.warn("the Caddyfile is not used; put its rules into _redirects and _headers, or add a Dockerfile: paas help static-sites")
+		p.warnWithFix(cluster.NewFix("the Caddyfile is not used; put its rules into _redirects and _headers, or add a Dockerfile",
+			"paas help static-sites"))
 	}
 	for _, pattern := range []string{"vite.config.*", "astro.config.*", "docusaurus.config.*", "vue.config.js"} {
 		config, file := text(fsys, pattern)

@@ -39,6 +39,8 @@ type Plan struct {
 	Detection int
 	// Notes explain the decisions, and Warnings name what the author should look at.
 	Notes, Warnings []string
+	// Fixes has the commands of the warnings as data.
+	Fixes cluster.Fixes
 }
 
 // Make plans the app whose files are fsys. Even after an error, the result has what was found until then.
@@ -68,7 +70,7 @@ func decide(fsys fs.FS, s detect.Settings, app App) (p *Plan, err error) {
 	if s, err = s.WithPlatform(fsys); err != nil {
 		return &Plan{Settings: s}, err
 	}
-	if p = (&Plan{Settings: s, Warnings: slices.Clone(s.Platform.Warnings)}); !s.Legacy {
+	if p = (&Plan{Settings: s, Warnings: slices.Clone(s.Platform.Warnings), Fixes: slices.Clone(s.Platform.Fixes)}); !s.Legacy {
 		p.Detection = schema.LatestDetection
 	}
 	found, rival, err := recipe.Choose(fsys, s, app.Name)
@@ -82,7 +84,7 @@ func decide(fsys fs.FS, s detect.Settings, app App) (p *Plan, err error) {
 		p.Settings, p.Notes = preferred, append(p.Notes, note)
 	}
 	if s.AppJSON != nil {
-		p.Warnings = append(p.Warnings, s.AppJSON.Warnings...)
+		p.Warnings, p.Fixes = append(p.Warnings, s.AppJSON.Warnings...), append(p.Fixes, s.AppJSON.Fixes...)
 	}
 	if found.Method.Generated() {
 		if p.Recipe, err = recipe.For(fsys, s, app.Name, found.Method); err != nil {
@@ -107,6 +109,10 @@ func (p *Plan) note(text string, args ...any) { p.Notes = append(p.Notes, fmt.Sp
 
 func (p *Plan) warn(text string, args ...any) {
 	p.Warnings = append(p.Warnings, fmt.Sprintf(text, args...))
+}
+
+func (p *Plan) warnWithFix(f cluster.Fix) {
+	p.Warnings, p.Fixes = append(p.Warnings, f.String()), append(p.Fixes, f)
 }
 
 // Start returns the command line of the web process, or "" if it is that of an image.

@@ -36,7 +36,8 @@ func (p *Plan) adviseOnVariables(fsys fs.FS, app App) {
 			}
 		}
 		if address {
-			p.warn("%s has variables that a link does not set; for a linked database named db: paas config set %s", name, strings.Join(pairs, " "))
+			p.warnWithFix(cluster.NewFix("for a linked database named db", "paas config set %s", strings.Join(pairs, " ")).
+				After("%s has variables that a link does not set", name))
 			return
 		}
 	}

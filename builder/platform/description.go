@@ -55,6 +55,7 @@ type Description struct {
 	// Volumes are mount paths, and Databases are kinds such as "postgres".
 	Volumes, Databases []string
 	Warnings           []string
+	Fixes              cluster.Fixes // the commands of the warnings
 }
 
 // file is a kind of config file.

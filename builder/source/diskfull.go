@@ -12,7 +12,7 @@ import (
 func DiskFull(what string, err error) error {
 	return cluster.Errorf(cluster.KindUnplaceable, "disk", "%s: this node's disk is full", what).
 		Because("%s", plain.Line(err.Error())).
-		WithHint(cluster.FreeSpaceAdvice).Wrap(err)
+		WithFixes(cluster.FreeSpace()).Wrap(err)
 }
 
 // OutOfSpace reports whether err means that a disk or quota is full.

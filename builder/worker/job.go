@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/builder"
+	"paas/cluster"
 )
 
 // job holds the events of one build. It is safe for concurrent use.
@@ -31,7 +32,7 @@ func newJob(cancel context.CancelCauseFunc, abandon func()) *job {
 func (j *job) complete(req builder.Request, dir string) builder.Request {
 	req.Dir, req.Log = dir, j
 	req.Step = func(text string) { j.add(Event{Step: text}) }
-	req.Warn = func(text string) { j.add(Event{Warning: text}) }
+	req.Warn = func(f cluster.Fix) { j.add(Event{Warning: f.String(), Fix: f.IfCommand()}) }
 	req.CheckRegistry = func(ctx context.Context, repository string) error {
 		_, err := j.ask(ctx, Question{Repository: repository})
 		return err

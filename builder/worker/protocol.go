@@ -35,11 +35,12 @@ type Order struct {
 
 // An Event is one message of a build. At most one field is set, and none for a question that has been answered.
 type Event struct {
-	Log      string    `cbor:",omitempty"`
-	Step     string    `cbor:",omitempty"`
-	Warning  string    `cbor:",omitempty"`
-	Question *Question `cbor:",omitempty"`
-	End      *End      `cbor:",omitempty"`
+	Log      string       `cbor:",omitempty"`
+	Step     string       `cbor:",omitempty"`
+	Warning  string       `cbor:",omitempty"`
+	Fix      *cluster.Fix `cbor:",omitempty"` // of the warning
+	Question *Question    `cbor:",omitempty"`
+	End      *End         `cbor:",omitempty"`
 	// Pulse shows that the connection works. It follows each series of events, and has no position.
 	Pulse bool `cbor:",omitempty"`
 }

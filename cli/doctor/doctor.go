@@ -234,7 +234,7 @@ func checkBackupAlerts(firing []cluster.Alert) (out []display.Finding) {
 
 // checkLowSpace reports file systems that are low on space or full.
 func checkLowSpace(low api.NodeSpace) display.Finding {
-	do := cluster.FreeSpaceAdvice + " " + low.Node
+	do := cluster.FreeSpace().String() + " " + low.Node
 	text := fmt.Sprintf("the disk of node %s at %s is %s", low.Node, low.Path, low.Space)
 	if low.Level == cluster.SpaceFull {
 		return display.Broken("disk", cluster.Errorf(cluster.KindUnavailable, "disk", "%s", text).

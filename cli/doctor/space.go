@@ -81,7 +81,7 @@ func judgeDisks(all []diskFacts) []display.Finding {
 // judgeDisk judges as a cluster does, and knows in addition how little is too
 // little on a small disk.
 func judgeDisk(f diskFacts) display.Finding {
-	const do = cluster.FreeSpaceAdvice
+	do := cluster.FreeSpace().String()
 	bad := func(why, do string) display.Finding {
 		return display.Broken("disk",
 			cluster.Errorf(cluster.KindUnavailable, "disk", "the disk at %s is %s", f.Path, f.Space).Because("%s", why).

@@ -119,7 +119,7 @@ func (s *service) readBuildSecrets(build *types.BuildConfig, b *api.ServiceBuild
 		case b.Dockerfile == "" && b.Inline == "":
 			s.refuse(key, "move it to environment, which the build of a detected language gets", "only a Dockerfile can mount a secret")
 		case !s.supports(cluster.ComposeBuildSecrets):
-			s.refuse(key, "upgrade the cluster: paas help upgrading", "a server is too old for build secrets")
+			s.refuseWithFixes(key, offer("upgrade the cluster", "paas help upgrading"), "a server is too old for build secrets")
 		case id == "config":
 			s.refuse(key, "give it another target, and use that in the Dockerfile", "the ID config is reserved")
 		case secret.Environment != "":
@@ -152,7 +152,7 @@ func (s *service) readPullPolicy() {
 			"never is not supported, because the cluster does not have the images of this machine")
 	default:
 		if !s.follows(cluster.ComposePullPolicy) {
-			s.note("pull_policy", "to look for a newer image: paas apply --pull", "ignored, because %s", legacyReason)
+			s.noteWithFixes("pull_policy", offer("to look for a newer image", "paas apply --pull"), "ignored, because %s", legacyReason)
 		} else if s.out.Pull = true; s.PullPolicy != types.PullPolicyAlways {
 			s.note("pull_policy", "", "each apply looks for a newer image, as with always")
 		}

@@ -95,7 +95,7 @@ func (l *loader) parse(path string) (*document, error) {
 	switch limit, exceeded := errors.AsType[yamlfile.LimitError](err); {
 	case exceeded:
 		return nil, invalid("%s is too complex", l.shown(path)).Because("%s", limit).
-			WithHint("simplify it; for the limits, see: paas help compose")
+			WithFix("simplify it, and see the limits", "paas help compose")
 	case err != nil:
 		return nil, l.syntaxError(d, err)
 	case !l.budget.keep(d.roots):

@@ -125,9 +125,9 @@ func decode(value, into any) error {
 		err = decodeJSON(data, into)
 	}
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return invalid("%s cannot be of type %s", cmp.Or(wrong.Field, "it"), wrong.Value).WithHint("see the keys: paas help x-paas")
+		return invalid("%s cannot be of type %s", cmp.Or(wrong.Field, "it"), wrong.Value).WithFix("see the keys", "paas help x-paas")
 	} else if err != nil {
-		return invalid("%s", strings.Replace(err.Error(), "json: unknown field", "unknown key", 1)).WithHint("see the keys: paas help x-paas")
+		return invalid("%s", strings.Replace(err.Error(), "json: unknown field", "unknown key", 1)).WithFix("see the keys", "paas help x-paas")
 	}
 	return nil
 }
@@ -135,7 +135,7 @@ func decode(value, into any) error {
 func (s *service) readExtension() {
 	all, isMapping := s.keys["x-paas"].(map[string]any)
 	if !isMapping && s.keys["x-paas"] != nil {
-		s.refuse("x-paas", "see the keys: paas help x-paas", "it must be a mapping")
+		s.refuseWithFixes("x-paas", offer("see the keys", "paas help x-paas"), "it must be a mapping")
 	}
 	shared := slices.Concat(schema.Names(schema.Process()), schema.Names(schema.Deploy()))
 	s.ext.settings = map[string]any{}
@@ -148,11 +148,11 @@ func (s *service) readExtension() {
 		case slices.Contains(shared, key):
 			s.ext.settings[key] = all[key]
 		default:
-			hint := "see the keys: paas help x-paas"
+			fixes := offer("see the keys", "paas help x-paas")
 			if near := cluster.Nearest(key, append(shared, strings.Fields(extensionKeys)...)); len(near) > 0 {
-				hint = "did you mean " + strings.Join(near, " or ") + "?"
+				fixes = cluster.TextOnly("did you mean " + strings.Join(near, " or ") + "?")
 			}
-			s.refuse("x-paas."+key, hint, "unknown key")
+			s.refuseWithFixes("x-paas."+key, fixes, "unknown key")
 		}
 	}
 	s.out.Setup = s.ext.Setup

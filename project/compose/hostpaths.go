@@ -28,11 +28,14 @@ func looksLikeFile(name string) bool {
 	return among(fileExtensions+" .log .socket", path.Ext(name)) || dataFileRE().MatchString(name) || path.Base(name) == "Caddyfile"
 }
 
-func (l *loader) pathsAsVolumesHint() string {
-	return l.optionHint("replace the host's data directories with empty volumes", "--paths-as-volumes")
+func (l *loader) pathsAsVolumes(before string) cluster.Fix {
+	return l.option(before, "replace the host's data directories with empty volumes", "--paths-as-volumes")
 }
 
-const offerHint = "\nor offer the directory as root on its node: paas nodes offer DIR"
+// orOffer returns first, and the fix that makes a directory of a host available.
+func orOffer(first cluster.Fix) cluster.Fixes {
+	return cluster.Fixes{first, cluster.NewFix("or offer the directory as root on its node", "paas nodes offer DIR")}
+}
 
 // offered reports whether a path of the host is mounted as an existing directory. A project that has replaced such paths
 // with volumes keeps those.
@@ -46,7 +49,7 @@ func (s *service) mountHostPath(key string, v types.ServiceVolumeConfig) {
 	const refusal = "the path %s needs access to the host"
 	switch source := path.Clean(v.Source); {
 	case isSystemPath(source):
-		s.refuse(key, "use a named volume for data, or leave the service out: paas plan --skip "+s.name, refusal, v.Source)
+		s.refuseWithFixes(key, offer("use a named volume for data, or leave the service out", "paas plan --skip %s", s.name), refusal, v.Source)
 	case looksLikeFile(source) || looksLikeFile(v.Target):
 		s.refuse(key, "copy the file into the project, and mount it by its relative path", refusal, v.Source)
 	case s.offered(source):
@@ -54,10 +57,10 @@ func (s *service) mountHostPath(key string, v types.ServiceVolumeConfig) {
 			m.Location.Directory = source
 		}
 	case !s.anyWrites(resolve(s.root, v.Source)):
-		s.refuse(key, "no service writes to it, so copy its files into the project, or into a named volume: paas cp --help"+offerHint,
-			refusal, v.Source)
+		s.refuseWithFixes(key, orOffer(cluster.NewFix("no service writes to it, so copy its files into the project, or into a named volume",
+			"paas cp --help")), refusal, v.Source)
 	case !s.PathsAsVolumes:
-		s.refuse(key, "use a named volume, or "+s.pathsAsVolumesHint()+offerHint, refusal, v.Source)
+		s.refuseWithFixes(key, orOffer(s.pathsAsVolumes("use a named volume, or ")), refusal, v.Source)
 	default:
 		s.reviewOverlap(key, v.Source)
 		if rest, inHome := strings.CutPrefix(source, "~"); inHome {

@@ -36,7 +36,7 @@ func (s *service) reviewIgnored(key string) {
 	case among(silentKeys, key), among(namespaceKeys, key):
 	case key == "logging" && among("json-file local journald", cmp.Or(s.Logging.Driver, "local")):
 	case key == "logging" && s.Logging.Driver != "none":
-		s.differs(key, "remove it, and forward the logs with a drain: paas help drains", "paas collects the logs, and uses no other driver")
+		s.differsWithFixes(key, offer("remove it, and forward the logs with a drain", "paas help drains"), "paas collects the logs, and uses no other driver")
 	case key == "dns" && !slices.ContainsFunc(s.DNS, isPrivateResolver):
 		s.note(key, "", "ignored: containers use the DNS servers of their node")
 	case key == "sysctls":

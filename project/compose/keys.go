@@ -97,7 +97,7 @@ func (s *service) reviewKey(key string, value any) {
 		s.differs(key, "did you mean x-paas?", "unknown key")
 	case strings.HasPrefix(key, "x-") || strings.Contains(key, ".x-"), value == nil, value == false, text == "[]":
 	case among(hostKeys, key), among(namespaceKeys, key) && !among("private shareable none", text):
-		s.refuse(key, "remove it, or leave the service out: paas plan --skip "+s.name, "it needs access to the host")
+		s.refuseWithFixes(key, offer("remove it, or leave the service out", "paas plan --skip %s", s.name), "it needs access to the host")
 	case unsupported:
 		s.refuse(key, hint, "it is not supported")
 	case among(nestedKeys, key):
@@ -124,7 +124,7 @@ func (s *service) checkPlaceholders(key, text string) {
 		switch n := s.unsetNote(name); {
 		case v.Kind == api.VariableUnset:
 			if !s.skipped {
-				refusal := s.remark(key+":"+name, n.Hint, n.Text)
+				refusal := s.remark(key+":"+name, n.AllFixes(), n.Text)
 				refusal.Unset = name
 				s.Refusals = append(s.Refusals, refusal)
 			}

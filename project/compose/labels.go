@@ -2,7 +2,6 @@ package compose
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -130,9 +129,9 @@ func (l *loader) restrictions(name, value string) (all []restriction) {
 func (s *service) reviewLabels() {
 	traffic := cmp.Or(s.process.Traffic, &cluster.TrafficRules{})
 	done := map[restriction]bool{"": true, bySignIn: traffic.SignIn, byAddress: len(traffic.Allow) > 0, byRate: traffic.Rate != cluster.Rate{}}
-	report := s.note
+	report := s.noteWithFixes
 	if s.processType() == cluster.ProcessWeb || len(s.out.Ports) > 0 {
-		report = s.refuse
+		report = s.refuseWithFixes
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.labels)) {
 		l := s.labels[name]
@@ -145,19 +144,19 @@ func (s *service) reviewLabels() {
 	}
 }
 
-// replacement returns a hint that names the rule of paas for a restriction.
-func (s *service) replacement(r restriction) string {
+// replacement returns the fixes that name the rule of paas for a restriction.
+func (s *service) replacement(r restriction) cluster.Fixes {
 	switch r {
 	case byPassword:
-		return fmt.Sprintf("apply with x-paas: {public: false}, set a password, and then remove that key and the label: "+
+		return offer("apply with x-paas: {public: false}, set a password, and then remove that key and the label",
 			"paas traffic set --basic-auth USER -a %s", s.out.App)
 	case bySignIn:
-		return "admit only users with a role in the app, with x-paas: {traffic: {sign_in: true}}"
+		return cluster.TextOnly("admit only users with a role in the app, with x-paas: {traffic: {sign_in: true}}")
 	case byAddress:
-		return "list the addresses in x-paas: {traffic: {allow: [192.0.2.0/24]}}"
+		return cluster.TextOnly("list the addresses in x-paas: {traffic: {allow: [192.0.2.0/24]}}")
 	case byRate:
-		return "set the limit in x-paas: {traffic: {rate: 20/s}}"
+		return cluster.TextOnly("set the limit in x-paas: {traffic: {rate: 20/s}}")
 	}
-	return "keep the service private with x-paas: {public: false}, or remove the label; " +
-		"for sign-in and other access rules, see: paas help traffic"
+	return offer("keep the service private with x-paas: {public: false}, or remove the label; for sign-in and other access rules",
+		"paas help traffic")
 }

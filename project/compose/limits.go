@@ -27,8 +27,9 @@ const (
 type budget struct {
 	maxValues, maxServices, maxPorts, maxVariables int
 	// maxBytes limits what aliases and extends produce, and separately what variables and files produce.
-	maxBytes      int
-	message, hint string
+	maxBytes int
+	message  string
+	fix      cluster.Fix
 
 	bytes, scanned, variables int
 	parsed                    yamlfile.Size // of all files
@@ -38,16 +39,16 @@ type budget struct {
 
 func fileBudget() *budget {
 	return &budget{maxValues: yamlfile.MaxValues, maxServices: 2 * cluster.MaxServices, maxPorts: 2000, maxVariables: 20_000,
-		maxBytes: yamlfile.MaxExpandedBytes, message: "the project is too complex", hint: "simplify it, or split it; see: paas help compose"}
+		maxBytes: yamlfile.MaxExpandedBytes, message: "the project is too complex", fix: cluster.Details("simplify it, or split it", "paas help compose")}
 }
 
 func textBudget() *budget {
 	return &budget{maxValues: 5000, maxServices: 50, maxPorts: 200, maxVariables: 5000, maxBytes: 2 << 20,
-		message: "the project is too large to paste", hint: "simplify it, or run paas apply in its directory"}
+		message: "the project is too large to paste", fix: cluster.Fix{Text: "simplify it, or run paas apply in its directory"}}
 }
 
 func (b *budget) refusal(format string, args ...any) error {
-	return invalid("%s", b.message).Because(format, args...).WithHint(b.hint)
+	return invalid("%s", b.message).Because(format, args...).WithFixes(b.fix)
 }
 
 // require records a refusal unless ok is set. It reports whether all limits have held so far.

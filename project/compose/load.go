@@ -85,7 +85,7 @@ type Result struct {
 func (r *Result) Locate(n api.PlanNote) api.PlanNote {
 	if name := r.loader.refusedVariable(n); name != "" {
 		unset := r.loader.unsetNote(name)
-		n.Text, n.Hint = unset.Text, unset.Hint
+		n.Text, n.Hint, n.Fixes = unset.Text, unset.Hint, unset.Fixes
 	}
 	if n.File == "" && n.Service != "" {
 		n.File, n.Line = r.loader.locate(n.Service, n.Key)
@@ -162,7 +162,7 @@ func newLoader(o Options) *loader {
 	}
 	if o.confined {
 		l.budget = textBudget()
-		l.budget.message, l.budget.hint = "the project is too large to apply from a commit", "simplify it, or run paas apply in its directory"
+		l.budget.message = "the project is too large to apply from a commit"
 	}
 	l.Contexts, l.Result.loader = map[string]source.Upload{}, l
 	l.Archives, l.scanned = map[string]ImageArchive{}, map[string]scannedArchive{}
@@ -336,7 +336,7 @@ func (l *loader) explain(err error) (*Result, error) {
 		}
 	}
 	return nil, invalid("%s is not valid Compose", where).Because("%s", strings.Join(strings.Fields(text), " ")).
-		WithHint("see what paas reads: paas help compose")
+		WithFix("see what paas reads", "paas help compose")
 }
 
 var keyInErrorRE = cluster.Pattern(`services[.\[]([\w-]+)\]?\.?([\w.]*)(?: additional properties '([\w-]+)')?`)
@@ -368,14 +368,14 @@ func (l *loader) selectServices(keys map[string]map[string]any) error {
 		}
 		_, disabled := l.model.DisabledServices[name]
 		if _, job := l.model.DisabledJobs[name]; (disabled || job) && !slices.Contains(l.Skip, name) {
-			s.note("profiles", "to include it: paas plan --profile NAME", "skipped, because its profile is not active")
+			s.noteWithFixes("profiles", offer("to include it", "paas plan --profile NAME"), "skipped, because its profile is not active")
 			l.Project.Skipped = append(l.Project.Skipped, name)
 		}
 		s.skipped = slices.Contains(l.Project.Skipped, name)
 		l.services = append(l.services, s)
 	}
 	if !slices.ContainsFunc(l.services, func(s *service) bool { return !s.skipped }) {
-		return invalid("%s has no services to apply", l.shown(l.documents[0].path)).WithHint("see an example: paas help compose")
+		return invalid("%s has no services to apply", l.shown(l.documents[0].path)).WithFix("see an example", "paas help compose")
 	}
 	return nil
 }

@@ -49,7 +49,8 @@ type replacement struct {
 // replaceDatabases offers a managed database for each image that allows one. It makes the replacement if the
 // user has accepted, now or in an earlier apply.
 func (l *loader) replaceDatabases() {
-	const hint, obstacle = "see the conditions: paas help templates", "a managed database cannot replace it, because %v"
+	const obstacle = "a managed database cannot replace it, because %v"
+	conditions := offer("see the conditions", "paas help templates")
 	replaced, obstacles := false, map[*service]error{}
 	for _, s := range l.services {
 		kind := replaceableKind(databaseOf(s.Image).Kind)
@@ -60,7 +61,7 @@ func (l *loader) replaceDatabases() {
 		managed := deployed != nil && deployed.Service != nil
 		switch r, err := s.planReplacement(kind, deployed); {
 		case err != nil && managed:
-			s.refuse("image", hint, obstacle, err)
+			s.refuseWithFixes("image", conditions, obstacle, err)
 		case err != nil:
 			obstacles[s] = err
 		case managed || l.ManagedDatabases:
@@ -68,7 +69,7 @@ func (l *loader) replaceDatabases() {
 			replaced = true
 		default:
 			l.Offers = append(l.Offers, s.name)
-			s.note("image", l.optionHint("use managed databases", "--managed-databases"),
+			s.noteWithFixes("image", cluster.Fixes{l.option("", "use managed databases", "--managed-databases")},
 				"a managed %s %s can replace it, with %s", services.Title(r.kind), r.version, r.backups)
 		}
 	}
@@ -77,9 +78,9 @@ func (l *loader) replaceDatabases() {
 	}
 	for _, s := range l.services {
 		if err := obstacles[s]; err != nil && replaced {
-			s.note("image", hint, obstacle, err)
+			s.noteWithFixes("image", conditions, obstacle, err)
 		} else if err != nil {
-			s.refuse("image", hint, obstacle, err)
+			s.refuseWithFixes("image", conditions, obstacle, err)
 		}
 	}
 	if !replaced && len(obstacles) == 0 {

@@ -177,7 +177,7 @@ func (s *service) mountVolume(key, source, target string, t cluster.ProcessType)
 		s.refuse(key, "remove ro from driver_opts, and add :ro to each mount", "volume %s would be writable", source)
 		return
 	case bindsDataDirectory(config) && !s.PathsAsVolumes && at.Directory == "":
-		s.refuse(key, "remove driver_opts from the volume, or "+s.pathsAsVolumesHint()+offerHint, "volume %s needs access to the host", source)
+		s.refuseWithFixes(key, orOffer(s.pathsAsVolumes("remove driver_opts from the volume, or ")), "volume %s needs access to the host", source)
 		return
 	case len(config.DriverOpts) > 0 && !bindsDataDirectory(config) || config.Driver != "" && config.Driver != "local":
 		s.refuse(key, "remove driver and driver_opts from the volume", "volume %s needs access to the host", source)
@@ -186,7 +186,7 @@ func (s *service) mountVolume(key, source, target string, t cluster.ProcessType)
 	case taken && other != source:
 		s.refuse(key, "rename one of the two", "%s and %s would both be volume %s", other, source, name)
 	case !taken && bool(config.External) && !s.PathsAsVolumes:
-		s.differs(key, "remove external and copy the data with paas cp, or "+s.pathsAsVolumesHint(),
+		s.differsWithFixes(key, cluster.Fixes{s.pathsAsVolumes("remove external and copy the data with paas cp, or ")},
 			"volume %s is external, but paas creates its own", source)
 	}
 	if pinned.Service == "" {
@@ -214,7 +214,7 @@ func (s *service) mountPath(key string, v types.ServiceVolumeConfig) {
 		s.note(key, "", "the mount of %s is ignored, because each container has that device", v.Source)
 		return
 	case strings.HasSuffix(v.Source, ".sock"):
-		s.refuse(key, "leave the service out: paas plan --skip "+s.name, "the socket %s needs access to the host", v.Source)
+		s.refuseWithFixes(key, offer("leave the service out", "paas plan --skip %s", s.name), "the socket %s needs access to the host", v.Source)
 		return
 	case !s.inProject(v.Source):
 		s.mountHostPath(key, v)
@@ -228,7 +228,7 @@ func (s *service) mountPath(key string, v types.ServiceVolumeConfig) {
 	single := len(files) == 1 && files[0].Path == "."
 	switch copied := single || v.ReadOnly && !s.anyWrites(local); {
 	case undelivered && copied:
-		s.refuse(key, "copy it into the image with a Dockerfile, or into a named volume; see: paas help cp",
+		s.refuseWithFixes(key, cluster.Fixes{cluster.Details("copy it into the image with a Dockerfile, or into a named volume", "paas help cp")},
 			"%s cannot be delivered, because %s", v.Source, reason)
 	case err != nil && !undelivered:
 		s.accept(key, err)

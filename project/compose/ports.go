@@ -76,8 +76,8 @@ func (l *loader) addWebDomains() {
 	s := l.mainService()
 	if s == nil {
 		l.Refusals = append(l.Refusals, api.PlanNote{File: l.shown(l.documents[0].path),
-			Text: "the domain has no service, because the template does not tell which one is its website",
-			Hint: "leave the domain out, and add it afterwards: paas domains add HOST -a APP"})
+			Text: "the domain has no service, because the template does not tell which one is its website"}.
+			WithFix("leave the domain out, and add it afterwards", "paas domains add HOST -a APP"))
 		return
 	}
 	for _, host := range l.WebDomains {

@@ -47,9 +47,13 @@ func (l *loader) supports(f cluster.ComposeFeature) bool { return l.Deployed.lev
 // differs refuses a key that would not do what it does in Docker Compose. A project that has been running with the
 // difference gets a note instead.
 func (s *service) differs(key, hint, format string, args ...any) {
+	s.differsWithFixes(key, cluster.TextOnly(hint), format, args...)
+}
+
+func (s *service) differsWithFixes(key string, fixes cluster.Fixes, format string, args ...any) {
 	if !s.follows(cluster.ComposeStrictKeys) {
-		s.note(key, hint, format, args...)
+		s.noteWithFixes(key, fixes, format, args...)
 	} else {
-		s.refuse(key, hint, format, args...)
+		s.refuseWithFixes(key, fixes, format, args...)
 	}
 }

@@ -47,15 +47,15 @@ func (l *loader) findFiles() (paths []string, err error) {
 			WithHint("commit one in the repository's root, or name another as COMPOSE_FILE in .env")
 	case err == nil && paths == nil:
 		return nil, cluster.NotFound("compose", "no Compose file found").Because("%s has no compose.yaml or docker-compose.yml", l.Dir).
-			WithHint("name one: paas plan -f FILE\nor start from a template: paas templates")
+			WithFixes(cluster.NewFix("name one", "paas plan -f FILE"), cluster.NewFix("or start from a template", "paas templates"))
 	case slices.Equal(paths, usual):
 	case usual != nil && l.isLegacyFile(usual):
-		source.Text, source.Hint = "ignored, because "+legacyReason, "to use it: "+l.planCommand(paths)
-		l.Notes = append(l.Notes, source)
+		source.Text = "ignored, because " + legacyReason
+		l.Notes = append(l.Notes, source.WithFix("to use it", "%s", l.planCommand(paths)))
 		return usual, nil
 	case listed == nil:
-		source.Text, source.Hint = "merged, as in Docker Compose", "if it is for development: "+l.planCommand(usual)
-		l.Notes = append(l.Notes, source)
+		source.Text = "merged, as in Docker Compose"
+		l.Notes = append(l.Notes, source.WithFix("if it is for development", "%s", l.planCommand(usual)))
 	default:
 		l.listed = listed
 	}
@@ -100,7 +100,7 @@ func (l *loader) listedFiles() (paths []string, err error) {
 	}
 	if i := slices.IndexFunc(paths, func(path string) bool { return !l.isFile(path) }); i >= 0 {
 		return paths, cluster.NotFound("compose", "file %s not found", l.shown(paths[i])).Because("COMPOSE_FILE names it").
-			WithHint("correct that variable, or name the files: paas plan -f FILE")
+			WithFix("correct that variable, or name the files", "paas plan -f FILE")
 	}
 	if paths != nil {
 		_, _, err = probe.admit(filepath.Dir(paths[0]))
@@ -145,8 +145,8 @@ func (l *loader) activeProfiles() []string {
 		return l.Profiles
 	}
 	if !l.follows(cluster.ComposeFileSelection) {
-		l.Notes = append(l.Notes, api.PlanNote{Key: "COMPOSE_PROFILES", Text: "ignored, because " + legacyReason,
-			Hint: "to include a profile: paas plan --profile NAME"})
+		l.Notes = append(l.Notes, api.PlanNote{Key: "COMPOSE_PROFILES", Text: "ignored, because " + legacyReason}.
+			WithFix("to include a profile", "paas plan --profile NAME"))
 		return nil
 	}
 	return listed
@@ -164,7 +164,7 @@ func (l *loader) reviewSettings() {
 	}
 	for _, name := range []string{"COMPOSE_ENV_FILES", "COMPOSE_DISABLE_ENV_FILE"} {
 		if value, _ := l.Lookup(name); value != "" && !among("0 false", value) && len(l.EnvFiles) == 0 {
-			*list = append(*list, api.PlanNote{Key: name, Text: "it is not supported", Hint: "name the files: paas plan --env-file FILE"})
+			*list = append(*list, api.PlanNote{Key: name, Text: "it is not supported"}.WithFix("name the files", "paas plan --env-file FILE"))
 		}
 	}
 }

@@ -100,23 +100,36 @@ func (l *loader) find(name string) *service {
 }
 
 // remark returns a note about a key. What follows a colon in key only helps to find the line.
-func (s *service) remark(key, hint, text string) api.PlanNote {
-	n := api.PlanNote{Service: s.name, Text: text, Hint: hint}
+func (s *service) remark(key string, fixes cluster.Fixes, text string) api.PlanNote {
+	n := api.PlanNote{Service: s.name, Text: text}.WithFixes(fixes...)
 	n.Key, _, _ = strings.Cut(key, ":")
 	n.File, n.Line = s.locate(s.name, strings.Replace(key, ":", ".", 1))
 	return n
 }
 
 func (s *service) note(key, hint, format string, args ...any) {
+	s.noteWithFixes(key, cluster.TextOnly(hint), format, args...)
+}
+
+func (s *service) noteWithFixes(key string, fixes cluster.Fixes, format string, args ...any) {
 	if !s.skipped {
-		s.Notes = append(s.Notes, s.remark(key, hint, fmt.Sprintf(format, args...)))
+		s.Notes = append(s.Notes, s.remark(key, fixes, fmt.Sprintf(format, args...)))
 	}
 }
 
 func (s *service) refuse(key, hint, format string, args ...any) {
+	s.refuseWithFixes(key, cluster.TextOnly(hint), format, args...)
+}
+
+func (s *service) refuseWithFixes(key string, fixes cluster.Fixes, format string, args ...any) {
 	if !s.skipped {
-		s.Refusals = append(s.Refusals, s.remark(key, hint, fmt.Sprintf(format, args...)))
+		s.Refusals = append(s.Refusals, s.remark(key, fixes, fmt.Sprintf(format, args...)))
 	}
+}
+
+// offer returns the fixes of a hint that has one command.
+func offer(text, command string, args ...any) cluster.Fixes {
+	return cluster.Fixes{cluster.NewFix(text, command, args...)}
 }
 
 // accept refuses a key if err is not nil, and reports whether it is.
@@ -125,7 +138,7 @@ func (s *service) accept(key string, err error) bool {
 		s.noteOutside(err)
 	}
 	if e, ours := errors.AsType[*cluster.Error](err); ours {
-		s.refuse(key, e.Hint, "%s", strings.TrimSuffix(e.Message+": "+e.Reason, ": "))
+		s.refuseWithFixes(key, e.AllFixes(), "%s", strings.TrimSuffix(e.Message+": "+e.Reason, ": "))
 	} else if err != nil {
 		s.refuse(key, "", "%v", err)
 	}

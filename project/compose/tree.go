@@ -27,13 +27,14 @@ func LoadTree(ctx context.Context, o Options) (*Result, error) {
 		Deployed: o.Deployed, confined: true})
 	hide := strings.NewReplacer(dir+string(filepath.Separator), "", dir, ".").Replace // errors of the system have absolute paths
 	if e, ours := errors.AsType[*cluster.Error](err); ours {
-		return nil, &cluster.Error{Kind: e.Kind, Code: e.Code, Message: hide(e.Message), Reason: hide(e.Reason), Hint: hide(e.Hint)}
+		return nil, cluster.Errorf(e.Kind, e.Code, "%s", hide(e.Message)).Because("%s", hide(e.Reason)).WithFixes(e.AllFixes().Edit(hide)...)
 	} else if err != nil {
 		return nil, err
 	}
 	for _, notes := range [][]api.PlanNote{r.Notes, r.Refusals} {
 		for i, n := range notes {
-			notes[i].Text, notes[i].Hint = hide(n.Text), hide(n.Hint)
+			n.Text = hide(n.Text)
+			notes[i] = n.WithFixes(n.AllFixes().Edit(hide)...)
 		}
 	}
 	return r, nil

@@ -74,21 +74,21 @@ func (l *loader) unsetNote(name string) api.PlanNote {
 	if message := l.required[name]; message != "" {
 		n.Text += fmt.Sprintf(": %.300s", message)
 	} else if l.optional(name) && !l.AllowUnset {
-		n.Hint += ", or " + l.allowUnsetHint()
+		n = n.WithFixes(l.allowUnset(n.Hint + ", or "))
 	}
 	return n
 }
 
-func (l *loader) allowUnsetHint() string {
-	return l.optionHint("accept unset variables as empty", "--allow-unset")
+func (l *loader) allowUnset(before string) cluster.Fix {
+	return l.option(before, "accept unset variables as empty", "--allow-unset")
 }
 
-// optionHint names a flag, or the checkbox that the dashboard has for it.
-func (l *loader) optionHint(action, flag string) string {
+// option returns the fix that uses a flag, or the checkbox that the dashboard has for it. Its text begins with before.
+func (l *loader) option(before, action, flag string) cluster.Fix {
 	if l.isolated && l.CommandLine == "" {
-		return "go back and choose to " + action
+		return cluster.Fix{Text: before + "go back and choose to " + action}
 	}
-	return fmt.Sprintf("%s: %s %s", action, cmp.Or(l.CommandLine, "paas plan"), flag)
+	return cluster.NewFix(before+action, "%s %s", cmp.Or(l.CommandLine, "paas plan"), flag)
 }
 
 // releasedUnsetRE matches the refusal of a released server, which does not send PlanNote.Unset.
@@ -158,7 +158,7 @@ func (l *loader) markUnset(path, text string, unset func(name string) bool) (str
 		}
 		if !l.AllowUnset {
 			return "", invalid("%s line %d uses a variable that is not set", l.shown(path), i+1).
-				WithHint("set the variable, put the value in single quotes to keep its $, or " + l.allowUnsetHint())
+				WithFixes(l.allowUnset("set the variable, put the value in single quotes to keep its $, or "))
 		}
 		place := fmt.Sprintf("line_%d_of_%s", i+1, strings.Trim(nonWordRE().ReplaceAllString(filepath.Base(path), "_"), "_"))
 		lines[i] = key + "=" + variableRE().ReplaceAllStringFunc(value, func(use string) string {

@@ -75,7 +75,7 @@ func (m *Manifest) NeedsEngine() bool {
 // ParseManifest reads the file SourcesFile.
 func ParseManifest(data []byte) (*Manifest, error) {
 	var m Manifest
-	refused := cluster.Invalid("import", "cannot read %s", SourcesFile).WithHint("write it again, into a new directory: paas import --help")
+	refused := cluster.Invalid("import", "cannot read %s", SourcesFile).WithFix("write it again, into a new directory", "paas import --help")
 	if json.Unmarshal(data, &m) != nil { // the error may quote a password
 		return nil, refused.Because("it is not the JSON that an import writes")
 	}

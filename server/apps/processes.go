@@ -121,7 +121,7 @@ func (s *processService) Scale(ctx context.Context, name cluster.AppName, in api
 // scaled computes the quantities that a request asks for.
 func scaled(st *cluster.State, app *cluster.App, in api.Scale) (map[cluster.ProcessType]int, error) {
 	if len(in.Changes) == 0 {
-		return nil, cluster.Invalid("scale", "no process type to scale").WithHint("for example: paas scale web=2")
+		return nil, cluster.Invalid("scale", "no process type to scale").WithFix("for example", "paas scale web=2")
 	}
 	out := map[cluster.ProcessType]int{}
 	for _, c := range in.Changes {
@@ -138,7 +138,7 @@ func scaled(st *cluster.State, app *cluster.App, in api.Scale) (map[cluster.Proc
 		}
 		if n < 0 || n > cluster.MaxReplicas {
 			return nil, cluster.Invalid("quantity", "%s cannot be scaled to %d", c.Type, n).
-				Because("the range is 0 to %d", cluster.MaxReplicas).WithHint("check the free capacity: paas nodes")
+				Because("the range is 0 to %d", cluster.MaxReplicas).WithFix("check the free capacity", "paas nodes")
 		}
 		out[c.Type] = n
 	}
@@ -173,8 +173,7 @@ func fits(st *cluster.State, app *cluster.App, quantities map[cluster.ProcessTyp
 		}
 	}
 	return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "only %d of %d replicas can be placed; nothing was changed", wanted-len(unplaced), wanted).
-		Because("%s", strings.Join(reasons, "; ")).WithHint("scale to fewer replicas, or check the free capacity " +
-		"with: paas nodes")
+		Because("%s", strings.Join(reasons, "; ")).WithFix("scale to fewer replicas, or check the free capacity", "paas nodes")
 }
 
 // Restart implements api.ProcessService.

@@ -85,20 +85,21 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 	if _, err := s.Store.Propose(ctx, set); err != nil {
 		return nil, err
 	}
-	info.Notes = notesOn(ctx, st, app, info, was)
+	notes := notesOn(ctx, st, app, info, was)
 	if in.SignIn != nil || in.User != nil || in.Allow != nil {
-		info.Notes = append(info.Notes, certs.OpenPaths(s.Store.State(), name)...)
+		notes = append(notes, cluster.TextOnly(certs.OpenPaths(s.Store.State(), name)...)...)
 	}
 	if in.Cache != nil && *in.Cache && in.CacheAll == nil {
-		info.Notes = append(info.Notes, "routers cache only static sites and immutable assets. "+
-			"To cache more, run with a current CLI: paas traffic set --cache on")
+		notes = append(notes, cluster.NewFix("routers cache only static sites and immutable assets. To cache more, run with a current CLI",
+			"paas traffic set --cache on"))
 	}
 	if in.Unblock != nil && was.Equal(info.TrafficRules) {
-		info.Notes = append(info.Notes, "nothing was unblocked, because no rule has exactly that value; list the rules: paas traffic -a "+string(name))
+		notes = append(notes, cluster.NewFix("nothing was unblocked, because no rule has exactly that value; list the rules", "paas traffic -a %s", name))
 	}
 	if early {
-		info.Notes = append(info.Notes, releaseplan.CacheTooEarly+"run this command again afterwards")
+		notes = append(notes, cluster.Fix{Text: releaseplan.CacheTooEarly + "run this command again afterwards"})
 	}
+	info.Notes, info.Fixes = notes.Lines(), notes.Commands()
 	return info, nil
 }
 
@@ -111,7 +112,8 @@ func onlyRemoves(in api.ChangeTraffic) bool {
 }
 
 // notesOn returns warnings about surprising effects of changed rules.
-func notesOn(ctx context.Context, st *cluster.State, app *cluster.App, info *api.TrafficInfo, was cluster.TrafficRules) (notes []string) {
+func notesOn(ctx context.Context, st *cluster.State, app *cluster.App, info *api.TrafficInfo, was cluster.TrafficRules) cluster.Fixes {
+	var notes []string
 	next := st.CommandTraffic(app).AfterCommand(was, info.TrafficRules).WithFile(st.FileTraffic(app))
 	if st.FileTraffic(app) != nil && !info.With(was, was).Equal(was.With(was, was)) && next.With(was, was).Since(info.With(was, was), "") != "" {
 		notes = append(notes, "the next deployment will restore the rules in [process.web.traffic] of paas.toml or x-paas")
@@ -125,26 +127,26 @@ func notesOn(ctx context.Context, st *cluster.State, app *cluster.App, info *api
 	if info.Timeout != was.Timeout {
 		notes = append(notes, releaseplan.DrainWarnings(st, app, info.Timeout)...)
 	}
-	return append(notes, signInNotes(st, app, info.TrafficRules, was)...)
+	return append(cluster.TextOnly(notes...), signInNotes(st, app, info.TrafficRules, was)...)
 }
 
 // signInNotes returns warnings about other settings that undo or bypass sign-in.
-func signInNotes(st *cluster.State, app *cluster.App, now, was cluster.TrafficRules) (notes []string) {
+func signInNotes(st *cluster.State, app *cluster.App, now, was cluster.TrafficRules) (notes cluster.Fixes) {
 	changed := now.SignIn != was.SignIn || !slices.Equal(now.Except, was.Except)
 	if changed && !now.SignIn && st.FileTraffic(app).RequiresSignIn() {
-		notes = append(notes, "the next deployment will restore sign_in and except from paas.toml or x-paas")
+		notes = append(notes, cluster.Fix{Text: "the next deployment will restore sign_in and except from paas.toml or x-paas"})
 	}
 	if !now.SignIn {
 		return notes
 	}
 	if now.User != "" && (changed || was.User == "") {
-		notes = append(notes, "all paths also require the basic auth password; to remove it: paas traffic unset basic-auth")
+		notes = append(notes, cluster.NewFix("all paths also require the basic auth password; to remove it", "paas traffic unset basic-auth -a %s", app.Name))
 	}
 	if now.Cached && (changed || !was.Cached) {
-		notes = append(notes, "routers cache no responses while the app requires sign-in")
+		notes = append(notes, cluster.Fix{Text: "routers cache no responses while the app requires sign-in"})
 	}
 	if changed && len(app.Ports) > 0 {
-		notes = append(notes, "sign-in does not protect the app's public ports; list them: paas ports")
+		notes = append(notes, cluster.NewFix("sign-in does not protect the app's public ports; list them", "paas ports -a %s", app.Name))
 	}
 	return notes
 }

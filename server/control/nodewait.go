@@ -1,8 +1,6 @@
 package control
 
 import (
-	"fmt"
-
 	"paas/cluster"
 )
 
@@ -18,11 +16,11 @@ func NewNodeWait(r *Report) *NodeWait {
 	return &NodeWait{report: r, lost: map[cluster.NodeID]bool{}}
 }
 
-// Check warns if node is down, once per outage. The hint says how to proceed without the node.
-func (w *NodeWait) Check(st *cluster.State, node cluster.NodeID, hint string) {
+// Check warns if node is down, once per outage. The fix says how to proceed without the node.
+func (w *NodeWait) Check(st *cluster.State, node cluster.NodeID, fix cluster.Fix) {
 	lost := node != "" && st.NodeLost(node)
 	if lost && !w.lost[node] {
-		w.report.Warn(fmt.Sprintf("waiting for node %s, which is down; %s", NodeName(st, node), hint))
+		w.report.WarnWithFix(fix.After("waiting for node %s, which is down", NodeName(st, node)))
 	}
 	w.lost[node] = lost
 }

@@ -63,6 +63,11 @@ func (r *Report) Warn(text string) {
 	r.Send(api.Progress{Kind: api.ProgressWarning, Text: PlainLine(text)})
 }
 
+// WarnWithFix sends a warning that is the text of f, and offers its command if it has one.
+func (r *Report) WarnWithFix(f cluster.Fix) {
+	r.Send(api.Progress{Kind: api.ProgressWarning, Text: PlainLine(f.String()), Fix: f.IfCommand()})
+}
+
 // Meter returns a Meter that reports the progress of the current step. A total of 0 means that it is unknown.
 func (r *Report) Meter(totalBytes int64) *api.Meter { return api.NewMeter(totalBytes, r.Send) }
 

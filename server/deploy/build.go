@@ -92,7 +92,7 @@ func (d *Deployer) buildUnrecorded(ctx context.Context, r *control.Report, job b
 	defer d.untrack(id)
 	lines := &logline.Writer{Line: r.Line}
 	defer lines.Flush()
-	req.Log, req.Warn, req.Step = lines, r.Warn, func(text string) { r.Step("%s", text) }
+	req.Log, req.Warn, req.Step = lines, r.WarnWithFix, func(text string) { r.Step("%s", text) }
 	result, err := d.pool.Build(ctx, job)
 	if err != nil {
 		return nil, buildError(ctx, id, err)
@@ -136,10 +136,10 @@ func (s *Session) buildLogged(ctx context.Context, job buildpool.Job, tests Test
 	say := func(mark, text string) { _, _ = fmt.Fprintf(log, "%s %s\n", mark, control.PlainLine(text)) } // a log never fails its build
 	req.Log = io.MultiWriter(log, lines)
 	req.Step = func(text string) { say("----->", text); r.Step("%s", text) }
-	req.Warn = func(text string) { say(" !    ", text); r.Warn(text) }
+	req.Warn = func(f cluster.Fix) { say(" !    ", f.String()); r.WarnWithFix(f) }
 	var result *builder.Result
 	if tests.Skipped != "" {
-		req.Warn(tests.Skipped)
+		req.Warn(cluster.Fix{Text: tests.Skipped})
 	}
 	if tests.TestSettings != nil {
 		result, err = d.buildAndTest(ctx, job, tests)

@@ -66,11 +66,12 @@ func (s *Session) recordStart(ctx context.Context, job *buildpool.Job) error {
 	s.logName = resumedLogName(out.Build, resumes)
 	if job.ID, s.Result.Build = out.Build, out.Build; start.Resumable {
 		job.HandedOver = func() bool { return s.handedOver(ctx) }
-		text := fmt.Sprintf("Starting build %s (if the leader fails, follow it: paas builds log %[1]s -a %s)", out.Build, s.App.Name)
+		step := cluster.NewFix("if the leader fails, follow it", "paas builds log %s -a %s", out.Build, s.App.Name).
+			After("Starting build %s", out.Build)
 		if orphan != "" {
-			text = fmt.Sprintf("Continuing build %s after a leader change", out.Build)
+			step = cluster.Fix{Text: fmt.Sprintf("Continuing build %s after a leader change", out.Build)}
 		}
-		s.Report.Send(api.Progress{Kind: api.ProgressStep, Text: text, Resumable: new(*s.Result)})
+		s.Report.Send(api.Progress{Kind: api.ProgressStep, Text: step.String(), Fix: step.IfCommand(), Resumable: new(*s.Result)})
 	}
 	return nil
 }

@@ -63,10 +63,10 @@ func commandOf(st *cluster.State, app cluster.AppName, v cluster.ReleaseVersion)
 	if err != nil {
 		return nil, err
 	}
-	others := "list releases: paas releases -a " + string(app)
+	others := cluster.NewFix("list releases", "paas releases -a %s", app)
 	if _, ok := r.Processes[cluster.ProcessRelease]; !ok {
 		return nil, cluster.NotFound("release_output", "%s of app %s has no output", v, app).
-			Because("it has no release command").WithHint(others)
+			Because("it has no release command").WithFixes(others)
 	}
 	for x := range st.Deployments(app) {
 		if x.Release == v && (x.State == cluster.DeploymentReleasing || !x.CommandAt.IsZero()) {
@@ -74,5 +74,5 @@ func commandOf(st *cluster.State, app cluster.AppName, v cluster.ReleaseVersion)
 		}
 	}
 	return nil, cluster.NotFound("release_output", "%s of app %s has no output", v, app).
-		Because("its release command did not run, or its output has been deleted by retention").WithHint(others)
+		Because("its release command did not run, or its output has been deleted by retention").WithFixes(others)
 }

@@ -134,13 +134,13 @@ func (s *Session) Release(ctx context.Context, a *releaseplan.Artifact, o releas
 		s.Report.Warn("this release " + e.Text)
 	}
 	for _, text := range plan.Warnings {
-		s.Report.Warn(text)
+		s.Report.WarnWithFix(plan.Fixes.Of(text))
 	}
 	if err := s.d.Watch(ctx, s.Report, s.App.Name, s.Result.Deployment); err != nil {
 		return err
 	}
-	for _, text := range plan.Advice {
-		s.Report.Warn(text)
+	for _, advice := range plan.Advice {
+		s.Report.WarnWithFix(advice)
 	}
 	s.d.checkFirstRequest(ctx, s.Report, s.Result)
 	return nil

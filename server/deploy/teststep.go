@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,7 +45,7 @@ func (d *Deployer) buildAndTest(ctx context.Context, job buildpool.Job, test Tes
 	job.Request.Test = &builder.TestRequest{}
 	made, err := d.buildAndTestOnce(ctx, job, test)
 	if errors.Is(err, errTestNodeLost) && d.Store.State().NodeCount() > 1 && (job.HandedOver == nil || !job.HandedOver()) {
-		job.Request.Warn(errTestNodeLost.Error() + "; the build starts again")
+		job.Request.Warn(cluster.Fix{Text: errTestNodeLost.Error() + "; the build starts again"})
 		for _, app := range d.Store.State().Children(job.App.Name) {
 			if app.Child.Build == job.ID { // the next test app needs the room of its databases
 				if _, err := d.Store.Propose(ctx, command.DestroyApp{By: control.Platform(), Name: app.Name}); err != nil {
@@ -111,23 +110,23 @@ func (d *Deployer) runTests(
 	code, err := d.releaser.runOnce(limited, rel, detect.TestProcess, test.Process, lines)
 	lines.Flush()
 
-	const skip = "\nto skip them, push with -o no-test, or run: paas deploy --no-test"
+	skip := cluster.NewFix("to skip them, push with -o no-test, or run", "paas deploy --no-test")
 	failed := cluster.Errorf(cluster.KindBuildFailed, CodeTestsFailed, "the tests failed")
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case limited.Err() != nil:
 		return failed.Because("they timed out after %s", format.Duration(timeout)).
-			WithHint("raise timeout under [test] in paas.toml" + skip)
+			WithFixes(cluster.Fix{Text: "raise timeout under [test] in paas.toml"}, skip)
 	case cluster.KindOf(err) == cluster.KindUnavailable, err != nil && !hasNodeFor(d.Store.State(), test.Process):
 		return testsDidNotRun(errors.Join(err, errTestNodeLost))
 	case err != nil:
 		return testsDidNotRun(err)
 	case code == 137:
 		return failed.Because("the command was killed, probably at its memory limit of %s", format.Bytes(test.Process.MemoryBytes)).
-			WithHint("raise memory under [test] in paas.toml" + skip)
+			WithFixes(cluster.Fix{Text: "raise memory under [test] in paas.toml"}, skip)
 	case code != 0:
-		return failed.Because("the command exited with code %d", code).WithHint("see their output above, and fix them" + skip)
+		return failed.Because("the command exited with code %d", code).WithFixes(cluster.Fix{Text: "see their output above, and fix them"}, skip)
 	}
 	return nil
 }
@@ -147,6 +146,10 @@ func testsDidNotRun(err error) error {
 	if !known || e.Kind == cluster.KindInternal {
 		return err
 	}
+	fixes := e.AllFixes()
+	if fixes == nil {
+		fixes = cluster.TextOnly("try again")
+	}
 	return cluster.Errorf(cluster.KindBuildFailed, CodeTestsFailed, "the tests did not run").
-		Because("%s", control.ErrorLine(err)).WithHint(cmp.Or(e.Hint, "try again")).Wrap(err)
+		Because("%s", control.ErrorLine(err)).WithFixes(fixes...).Wrap(err)
 }

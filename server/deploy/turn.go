@@ -121,5 +121,5 @@ func (d *Deployer) TryTurn(app cluster.AppName, what string, busy *cluster.Error
 	if wait.Cancel == "" {
 		return nil, busy.WithHint("try again in a moment")
 	}
-	return nil, busy.WithHint("try again afterwards, or cancel it: " + wait.Cancel)
+	return nil, busy.WithFix("try again afterwards, or cancel it", "%s", wait.Cancel)
 }

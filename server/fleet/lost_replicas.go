@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -26,8 +25,8 @@ func WarnUnconfirmedStops(st *cluster.State, r *control.Report, replicas []*clus
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(counts)) {
-		r.Warn(fmt.Sprintf("node %s is down and may still run %s; if it is lost: paas nodes remove %[1]s", node,
-			format.Count(counts[node], "container")))
+		r.WarnWithFix(cluster.NewFix("if it is lost", "paas nodes remove %s", node).
+			After("node %s is down and may still run %s", node, format.Count(counts[node], "container")))
 	}
 	return len(counts) > 0
 }

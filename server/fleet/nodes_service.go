@@ -103,7 +103,8 @@ func (s *nodeService) UpdateNode(ctx context.Context, ref string, in api.UpdateN
 		changes = append(changes, command.ScheduleNode{By: s.By(ctx), ID: n.ID, Schedule: in.Schedule})
 	}
 	if len(changes) == 0 {
-		return nil, cluster.Invalid("node", "no change was given for node %s", n.Name).WithHint("choose one of: paas nodes cordon, drain, uncordon or label")
+		return nil, cluster.Invalid("node", "no change was given for node %s", n.Name).
+			WithDetails("cordon, drain, uncordon or label it", "paas nodes --help")
 	}
 	for _, c := range changes {
 		if _, err := s.Store.Propose(ctx, c); err != nil {

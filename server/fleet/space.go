@@ -62,8 +62,10 @@ func (s *Spaces) worst(node cluster.NodeID) (worst cluster.Space) {
 // codeDiskFull is of errors that go away when a disk is freed.
 const codeDiskFull = "disk_full"
 
-// freeSpace is the hint for a full host.
-const freeSpace = "builds resume when there is room;\n" + cluster.FreeSpaceAdvice
+// freeSpace returns the fixes for a full host.
+func freeSpace() cluster.Fixes {
+	return cluster.Fixes{{Text: "builds resume when there is room;"}, cluster.FreeSpace()}
+}
 
 // CheckRoom returns an error if a file system of the build node is full. Operations that write much data call it
 // first.
@@ -73,7 +75,7 @@ func (s *Spaces) CheckRoom(node cluster.NodeID, name string) error {
 		return nil
 	}
 	return cluster.Errorf(cluster.KindUnplaceable, codeDiskFull, "builds are paused").
-		Because("the disk of node %s at %s is %s; builds require usage below 90%%", name, worst.Path, worst).WithHint(freeSpace)
+		Because("the disk of node %s at %s is %s; builds require usage below 90%%", name, worst.Path, worst).WithFixes(freeSpace()...)
 }
 
 const (
@@ -176,7 +178,7 @@ func (w *ownDisk) stopIfFull() {
 func (w *ownDisk) stopped(s cluster.Space) *cluster.Error {
 	name := control.NodeName(w.Store.State(), w.Self)
 	return cluster.Errorf(cluster.KindUnplaceable, codeDiskFull, "the build was stopped").
-		Because("the disk of node %s at %s became %s", name, s.Path, s).WithHint(freeSpace)
+		Because("the disk of node %s at %s became %s", name, s.Path, s).WithFixes(freeSpace()...)
 }
 
 // tell logs and records each level that changed since it was told. A disk that is

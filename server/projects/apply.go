@@ -113,7 +113,7 @@ func (p *pass) awaitReplicas(ctx context.Context, name cluster.AppName) {
 		}
 	})
 	if err != nil {
-		p.report.Warn(fmt.Sprintf("%v; see: paas ps -a %s", cmp.Or(context.Cause(ctx), err), name))
+		p.report.WarnWithFix(cluster.Details(cmp.Or(context.Cause(ctx), err).Error(), "paas ps -a %s", name))
 	}
 }
 
@@ -174,7 +174,7 @@ func (p *pass) runOnce(ctx context.Context, s *service) error {
 	nodes := control.NewNodeWait(p.report)
 	checkNodes := func(st *cluster.State) {
 		for _, a := range st.ActiveRuns(name, t) {
-			nodes.Check(st, a.Node, fmt.Sprintf("to cancel the run: paas runs stop %s -a %s", a.Instance(), name))
+			nodes.Check(st, a.Node, cluster.NewFix("to cancel the run", "paas runs stop %s -a %s", a.Instance(), name))
 		}
 	}
 	err := p.Until(ctx, func(st *cluster.State) (bool, error) {

@@ -21,9 +21,10 @@ func (s *service) uploads() bool { return s.Build != nil || s.Archive != nil && 
 func (p *pass) compareArchive(s *service, u *update) error {
 	current := p.current(s)
 	if len(s.Archive.IDs) == 0 {
-		const hint = "if the project was imported, copy its images: paas import data DIR\notherwise create the file with docker save"
 		if current == nil {
-			return at(archiveKey, cluster.Conflict("no_release", "the archive is missing, and the service has no image to keep").WithHint(hint))
+			return at(archiveKey, cluster.Conflict("no_release", "the archive is missing, and the service has no image to keep").
+				WithFixes(cluster.NewFix("if the project was imported, copy its images", "paas import data DIR"),
+					cluster.Fix{Text: "otherwise create the file with docker save"}))
 		}
 		p.note(s, archiveKey, "", "keeps its image, because the archive is missing")
 		return nil

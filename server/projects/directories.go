@@ -26,7 +26,8 @@ func (p *pass) resolveDirectories(s *service, have []mount) error {
 		switch {
 		case mounted && p.current(s) != nil && !p.wasSeeded(s, m.Path):
 			s.dropSeeds(m.Path)
-			p.note(s, "volumes", "to copy files into it: paas cp --help", "volume %s keeps its own data, and gets no local files", m.Volume)
+			p.noteWithFix(s, "volumes", cluster.NewFix("to copy files into it", "paas cp --help"),
+				"volume %s keeps its own data, and gets no local files", m.Volume)
 		case m.Undelivered != "":
 			return cluster.Invalid("project", "%.300s", m.Undelivered).
 				WithFix(fmt.Sprintf("copy it into the image with a Dockerfile, or mount the named volume %s:%s and fill it", m.Volume, m.Path),
@@ -94,7 +95,7 @@ func (p *pass) mountImageVolumes(s *service, u *update) error {
 	app, t := p.app(s), s.processType()
 	if !u.newImage && !u.changed {
 		for _, at := range u.Unmounted(p.st, app.Name, releaseplan.UnsavedPaths(p.st, app)) {
-			p.note(s, "volumes", releaseplan.SaveAdvice(at), "the image's VOLUME %s has no volume, so a restart deletes its files", at)
+			p.noteWithFix(s, "volumes", releaseplan.SaveAdvice(at), "the image's VOLUME %s has no volume, so a restart deletes its files", at)
 		}
 		return nil
 	}

@@ -50,8 +50,8 @@ func noteProject(st *cluster.State, plan *api.ProjectPlan) {
 	parent, _ := st.Project(project.Parent)
 	plan.Parent, plan.ParentRoles = project.Parent, len(parent.Roles) > 0
 	if project.FormerConfigs != nil && len(st.Members(project.Name)) == 0 {
-		plan.Notes = append(plan.Notes, api.PlanNote{Text: "the shared variables of the destroyed project of this name are not used",
-			Hint: "if its data needs them, create the project, and run: paas projects restore-config " + string(project.Name)})
+		plan.Notes = append(plan.Notes, api.PlanNote{Text: "the shared variables of the destroyed project of this name are not used"}.
+			WithFix("if its data needs them, create the project, and restore them", "paas projects restore-config %s", project.Name))
 	}
 }
 

@@ -55,8 +55,8 @@ func (p *pass) checkLocation(s *service, v *cluster.Volume, at cluster.VolumeLoc
 			WithDetails("to keep its data, mount it by its name; to use the directory, declare a new volume with driver_opts",
 				"paas help volumes")
 	default:
-		fix := "to move it: paas volumes move " + string(v.Name) + " --disk DIR -a " + string(v.App)
-		p.note(s, "volumes", fix, "volume %s stays on %s", v.Name, v.Location.Describe())
+		fix := cluster.NewFix("to move it", "paas volumes move %s --disk DIR -a %s", v.Name, v.App)
+		p.noteWithFix(s, "volumes", fix, "volume %s stays on %s", v.Name, v.Location.Describe())
 	}
 	return nil
 }

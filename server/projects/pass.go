@@ -174,7 +174,7 @@ func (p *pass) try(s *service, key string, step func(*service) error) {
 			note.Unset = unset.name
 		}
 		if e, ok := errors.AsType[*cluster.Error](err); ok {
-			note.Hint = e.Hint
+			note = note.WithFixes(e.AllFixes()...)
 		}
 		p.refusals = append(p.refusals, note)
 	}
@@ -197,7 +197,11 @@ func at(key string, err error) error {
 }
 
 func (p *pass) note(s *service, key, hint, format string, args ...any) {
-	p.notes = append(p.notes, api.PlanNote{Service: s.Name, Key: key, Text: fmt.Sprintf(format, args...), Hint: hint})
+	p.noteWithFix(s, key, cluster.Fix{Text: hint}, format, args...)
+}
+
+func (p *pass) noteWithFix(s *service, key string, fix cluster.Fix, format string, args ...any) {
+	p.notes = append(p.notes, api.PlanNote{Service: s.Name, Key: key, Text: fmt.Sprintf(format, args...)}.WithFixes(fix))
 }
 
 // app returns the app of a service, or nil.

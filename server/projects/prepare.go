@@ -45,12 +45,12 @@ func (p *pass) eachIndependent(key string, step func(*service) error) {
 
 // checkApp refuses a service whose app belongs to another service, or is of another kind.
 func (p *pass) checkApp(s *service) error {
-	const rename = "choose another name for the app with x-paas.app, or for the project: paas plan -p NAME"
+	rename := cluster.NewFix("choose another name for the app with x-paas.app, or for the project", "paas plan -p NAME")
 	name, app := s.plan.App, p.app(s)
 	refused := cluster.Conflict("project", "the service cannot use app %s", name)
 	for _, other := range p.services {
 		if other != s && other.plan.App == name {
-			return refused.Because("service %s uses it too", other.Name).WithHint(rename)
+			return refused.Because("service %s uses it too", other.Name).WithFixes(rename)
 		}
 	}
 	switch {
@@ -59,13 +59,13 @@ func (p *pass) checkApp(s *service) error {
 	case app.Destroying:
 		return refused.Because("it is being destroyed").WithHint("try again in a moment")
 	case app.Project != nil && app.Project.Name != p.project.Name:
-		return refused.Because("it belongs to project %s", app.Project.Name).WithHint(rename)
+		return refused.Because("it belongs to project %s", app.Project.Name).WithFixes(rename)
 	case (app.Project == nil || app.Project.Service != s.Name) && !s.Adopt:
-		return refused.Because("the app exists, and is not this service").
-			WithHint(fmt.Sprintf("to take it over, add x-paas: {app: %s}; or %s", name, rename))
+		rename.Text = "or " + rename.Text
+		return refused.Because("the app exists, and is not this service").WithFixes(rename.After("to take it over, add x-paas: {app: %s}", name))
 	case (app.Service != nil) != (s.Database != nil):
 		return refused.Because("a managed database and a container cannot replace each other, because the data would not follow").
-			WithHint("add a service with another name, and copy the data: paas databases import --help")
+			WithFix("add a service with another name, and copy the data", "paas databases import --help")
 	case s.Database == nil && s.Declaration == nil && p.current(s) != nil && p.current(s).Declaration != nil:
 		return refused.Because("the file has defined its process, so it cannot change to code: push").
 			WithHint("use code: keep, which also lets you push its code")
@@ -76,14 +76,14 @@ func (p *pass) checkApp(s *service) error {
 		}
 		if p.st.HasData(s.App) {
 			return refused.Because("x-paas.app names the destroyed app %s", s.App).
-				WithHint(fmt.Sprintf("to return to the data of %s, first destroy the app: paas apps destroy %s", s.App, name))
+				WithFix("to return to the data of "+string(s.App)+", first destroy the app", "paas apps destroy %s", name)
 		}
-		return refused.Because("x-paas.app names %s", s.App).WithHint(fmt.Sprintf("rename the app first: paas apps rename %s -a %s", s.App, name))
+		return refused.Because("x-paas.app names %s", s.App).WithFix("rename the app first", "paas apps rename %s -a %s", s.App, name)
 	}
 	// A client of revision 1 only omits corrections, which its plan shows.
 	if rule := cluster.ComposeAwareClients; app.Project != nil && rule.AppliesTo(app.Project.Revision) && !rule.AppliesTo(p.project.Revision) {
 		return cluster.Conflict("upgrade", "this CLI would read the file differently").
-			Because("a newer version of paas has created the project").WithHint("install the version that the server runs: paas version")
+			Because("a newer version of paas has created the project").WithFix("install the version that the server runs", "paas version")
 	}
 	if app.Project != nil && app.Project.Service != s.Name {
 		delete(p.apps, app.Project.Service) // the service was renamed

@@ -125,8 +125,8 @@ func (m *Manager) planIn(ctx context.Context, st *cluster.State, in api.Project)
 		p.noteContestedRoom()
 	}
 	if project, _ := st.Project(in.Name); project.Source != nil && !project.Source.Paused && !in.Committed {
-		p.notes = append(p.notes, api.PlanNote{Text: "the project follows " + project.Source.URL + ", whose next commit overwrites this file",
-			Hint: "commit the change instead, or run: paas source pause -p " + string(in.Name)})
+		p.notes = append(p.notes, api.PlanNote{Text: "the project follows " + project.Source.URL + ", whose next commit overwrites this file"}.
+			WithFix("commit the change instead, or pause the source", "paas source pause -p %s", in.Name))
 	}
 	plan := p.result()
 	if noteProject(st, plan); len(plan.Refusals) == 0 {
@@ -183,8 +183,10 @@ func applicable(plan *api.ProjectPlan, lack scheduler.Lack, id string) error {
 			WithFix("review the new plan", "paas plan")
 	case len(plan.Refusals) > 0:
 		first := plan.Refusals[0]
-		return cluster.Invalid("plan_refused", refusal).Because("%s: %s", first.Service, first.Text).
-			WithHint(cmp.Or(first.Hint, "see all refusals: paas plan"))
+		if first.Hint == "" {
+			first = first.WithFix("see all refusals", "paas plan")
+		}
+		return cluster.Invalid("plan_refused", refusal).Because("%s: %s", first.Service, first.Text).WithFixes(first.AllFixes()...)
 	case len(plan.Verdict.Unplaced) > 0:
 		first := plan.Verdict.Unplaced[0]
 		return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", refusal).

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"paas/api"
@@ -75,6 +76,7 @@ func (r records) Project(ctx context.Context, name cluster.ProjectName) (*api.Pr
 	info.Family = slices.DeleteFunc(all, func(s api.ProjectSummary) bool { return cmp.Or(s.Parent, s.Name) != p.Root() })
 	if info.Role >= cluster.RoleViewer {
 		info.Notes, info.HasFormerConfig = p.Notes, p.FormerConfigs != nil
+		info.Fixes = commandsInNotes(st, p)
 	}
 	return info, r.addApps(ctx, st, p, info)
 }
@@ -266,4 +268,21 @@ func (r records) setRole(ctx context.Context, name cluster.ProjectName, user clu
 	}
 	_, err := r.Store.Propose(ctx, command.SetProjectRole{By: r.By(ctx), Project: name, User: user, Role: role})
 	return err
+}
+
+// commandsInNotes returns the commands that read a variable of one of p's apps, or link to one, and that a note offers.
+// The notes are the words of a template's author.
+func commandsInNotes(st *cluster.State, p cluster.Project) (found cluster.Fixes) {
+	if len(p.Notes) == 0 {
+		return nil
+	}
+	for _, app := range st.MembersInOrder(p.Name) {
+		found = append(found, cluster.NewFix("", "paas link APP %s", app.Name))
+		for _, key := range slices.Sorted(maps.Keys(app.Config)) {
+			found = append(found, cluster.NewFix("", "paas config get %s -a %s", key, app.Name))
+		}
+	}
+	return slices.DeleteFunc(found, func(f cluster.Fix) bool {
+		return !slices.ContainsFunc(p.Notes, func(note string) bool { return strings.HasSuffix(note, f.String()) })
+	})
 }

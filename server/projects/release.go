@@ -54,7 +54,7 @@ func (p *pass) planRelease(s *service) error {
 		}
 		p.serve(s)
 		for _, w := range releaseplan.TrafficWarnings(p.st, p.app(s)) {
-			p.note(s, "x-paas.traffic", "", "%s", w)
+			p.noteWithFix(s, "x-paas.traffic", cluster.Details("", "%s", w.Command), "%s", w.Text)
 		}
 		if current != nil && !s.isJob() {
 			p.recordRestart(s, before)
@@ -200,7 +200,7 @@ func (p *pass) compareImage(s *service, u *update) error {
 	case current == nil && s.Declaration != nil:
 		return cluster.Conflict("no_release", "the service has no image to keep").WithHint("give it image or build, and remove x-paas.code")
 	case current == nil:
-		p.note(s, "x-paas.code", "deploy it: paas deploy -a "+string(s.plan.App), "the app has no code yet")
+		p.noteWithFix(s, "x-paas.code", cluster.NewFix("deploy it", "paas deploy -a %s", s.plan.App), "the app has no code yet")
 		return nil
 	default:
 		return nil

@@ -38,7 +38,8 @@ func (p *pass) adaptRestart(s *service) {
 			Timeout: cluster.DefaultJobTimeout}
 		process.Port, process.Check, process.StopFirst = 0, cluster.Check{}, false
 	} else if policy == cluster.RestartOnFailure && process.Port == 0 {
-		p.note(s, "restart", "upgrade them: paas cluster upgrade", "it starts again after exit code 0 until all nodes are upgraded")
+		p.noteWithFix(s, "restart", cluster.NewFix("upgrade them", "paas cluster upgrade"),
+			"it starts again after exit code 0 until all nodes are upgraded")
 	}
 	d.Processes = maps.Clone(d.Processes)
 	d.Processes[t] = process

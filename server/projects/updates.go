@@ -37,7 +37,7 @@ func (p *pass) keepUpdate(s *service) {
 	}
 	u := p.app(s).OwnUpdates()
 	if u.Supersedes(current.Prebuilt, s.Image) {
-		p.note(s, "image", "to return to the older image: paas rollback -a "+string(s.plan.App),
+		p.noteWithFix(s, "image", cluster.NewFix("to return to the older image", "paas rollback -a %s", s.plan.App),
 			"keeps %s, because an automatic update has replaced %s", current.Prebuilt, s.Image)
 		s.Image = current.Prebuilt
 	}

@@ -98,6 +98,7 @@ func (c Observe) audit(d *cluster.Draft, before, after *cluster.Allocation) {
 		e.Text += fmt.Sprintf(" (%d times)", crashes)
 		if canGoBack(d.State(), after) {
 			e.Text += sentence(d, "instance.crashed/hint", after.App)
+			e.Args.Fix = new(cluster.NewFix("to roll back", "paas rollback -a %s", after.App))
 		}
 	}
 	c.event(d, e)

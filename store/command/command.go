@@ -87,7 +87,7 @@ func admit(s *cluster.State, c Command) error {
 		return cluster.Invalid("at", "the change has no valid time")
 	}
 	if _, first := c.(Bootstrap); !first && !s.Bootstrapped() {
-		return cluster.Conflict("no_cluster", "no cluster exists yet").WithHint("start one: paas server")
+		return cluster.Conflict("no_cluster", "no cluster exists yet").WithFix("start one", "paas server")
 	}
 	return nil
 }

@@ -87,24 +87,25 @@ func (c RedeemJoin) apply(d *cluster.Draft) (Outcome, error) {
 
 // redeemable is the join string, if the host with c.Key may join with it.
 func (c RedeemJoin) redeemable(s *cluster.State) (*cluster.Join, error) {
-	const again = "create a new one on a server: paas join create"
+	again := cluster.NewFix("create a new one on a server", "paas join create")
 	refused := cluster.Errorf(cluster.KindUnauthenticated, "join", "the join token is not valid")
 	j, err := s.Join(c.ID)
 	switch {
 	case len(c.Key) != 32:
 		return nil, cluster.Invalid("key", "the host's key is missing")
 	case err != nil:
-		return nil, refused.Because("it is unknown, revoked or expired").WithHint(again)
+		return nil, refused.Because("it is unknown, revoked or expired").WithFixes(again)
 	case j.Server != c.Node.Server:
 		return nil, cluster.Errorf(cluster.KindForbidden, "join_role", "the host cannot join as %s", joiner(c.Node.Server)).
 			Because("the join token is for %s", joiner(j.Server)).
-			WithHint("create one for the right role on a server: paas join create --role server, or --role agent")
+			WithFixes(cluster.NewFix("create one for a server", "paas join create --role server"),
+				cluster.NewFix("or for an agent", "paas join create --role agent"))
 	case j.Used() && !bytes.Equal(j.Key, c.Key):
-		return nil, refused.Because("it is single-use, and another host used it at %s", j.UsedAt.UTC().Format(time.RFC3339)).WithHint(again)
+		return nil, refused.Because("it is single-use, and another host used it at %s", j.UsedAt.UTC().Format(time.RFC3339)).WithFixes(again)
 	case j.Used() && s.WasRemoved(j.Node):
-		return nil, refused.Because("this host already joined with it and was then removed from the cluster").WithHint(again)
+		return nil, refused.Because("this host already joined with it and was then removed from the cluster").WithFixes(again)
 	case !j.Used() && !j.ExpiresAt.After(c.At):
-		return nil, refused.Because("it expired at %s", j.ExpiresAt.UTC().Format(time.RFC3339)).WithHint(again)
+		return nil, refused.Because("it expired at %s", j.ExpiresAt.UTC().Format(time.RFC3339)).WithFixes(again)
 	}
 	return j, nil
 }

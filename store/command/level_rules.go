@@ -180,6 +180,12 @@ var levelRules = []levelRule{
 	onRouters(needs(cluster.LevelEntry, func(c ChangeSettings) bool { return c.Values[setting.FloatingAddress].Text != "" })),
 	omitsBelow(cluster.LevelEntry, func(c *RegisterNode) { c.Node.PublicIPs = nil }),
 	omitsBelow(cluster.LevelCauses, func(c *Audit) { c.Args = cluster.EventArgs{} }),
+	omitsBelow(cluster.LevelCauses, func(c *ChangeAlerts) {
+		c.Begun = slices.Clone(c.Begun)
+		for i := range c.Begun {
+			c.Begun[i].Fix = nil
+		}
+	}),
 	omitsBelow(cluster.LevelCauses, func(c *FinishBuild) { c.Cause = "" }),
 	omitsBelow(cluster.LevelCauses, func(c *Observe) {
 		c.Observations = slices.Clone(c.Observations)

@@ -142,14 +142,15 @@ func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) er
 		return err
 	}
 	refused := cluster.Conflict("link", "app %s was not linked to %s", c.App, c.To)
-	otherName := fmt.Sprintf("choose another variable: paas link %s %s --as NAME\nor replace its value: paas link %[1]s %[2]s --replace", c.App, c.To)
+	otherName := cluster.Fixes{cluster.NewFix("choose another variable", "paas link %s %s --as NAME", c.App, c.To),
+		cluster.NewFix("or replace its value", "paas link %s %s --replace", c.App, c.To)}
 	if len(withoutLink(app.Links, c.To)) >= cluster.MaxLinks {
 		return refused.Because("it has reached the limit of %d links", cluster.MaxLinks).
 			WithFix("list them", "paas links -a %s", c.App)
 	}
 	for _, other := range withoutLink(app.Links, c.To) {
 		if other.Variable == c.Variable && !c.Replace {
-			return refused.Because("%s already points to %s", c.Variable, other.To).WithHint(otherName)
+			return refused.Because("%s already points to %s", c.Variable, other.To).WithFixes(otherName...)
 		}
 		if other.Host == link.Host {
 			return refused.Because("%s points to %s, which previously had that name", link.Host, other.To).
@@ -157,7 +158,7 @@ func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) er
 		}
 	}
 	if _, set := app.Config[c.Variable]; set && link.Variable != c.Variable && !c.Replace {
-		return refused.Because("%s is already set, and its value would be overwritten", c.Variable).WithHint(otherName)
+		return refused.Because("%s is already set, and its value would be overwritten", c.Variable).WithFixes(otherName...)
 	}
 	if err := c.checkDatabases(app, link, refused); err != nil {
 		return err

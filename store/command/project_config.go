@@ -24,7 +24,7 @@ type ChangeProjectConfig struct {
 // NoFormerConfig is the error for a project that has no variables to restore.
 func NoFormerConfig(name cluster.ProjectName) error {
 	return cluster.NotFound("config_key", "no destroyed project %s has left shared variables", name).
-		WithHint("list the project's own: paas config -p " + string(name))
+		WithFix("list the project's own", "paas config -p %s", name)
 }
 
 // restore returns the variables that c.Restore passes on. The record of that project keeps only those that p has other
@@ -39,7 +39,7 @@ func (c ChangeProjectConfig) restore(p *cluster.Project) (map[string]cluster.Sec
 	maps.DeleteFunc(left, func(key string, _ cluster.Secret) bool { return p.Config[key].Shared == 0 })
 	if keys := slices.Sorted(maps.Keys(left)); len(set) == 0 {
 		return nil, cluster.Conflict("config_key", "no variable was restored").Because("project %s has its own %s", p.Name, list(keys)).
-			WithHint("unset those first: paas config unset " + keys[0] + " -p " + string(p.Name))
+			WithFix("unset those first", "paas config unset %s -p %s", keys[0], p.Name)
 	}
 	all := slices.Clone(p.FormerConfigs)
 	if all[i].Config = left; len(left) == 0 {
@@ -94,7 +94,7 @@ func (c ChangeProjectConfig) change(p *cluster.Project, revision uint64) error {
 	for _, key := range c.Unset {
 		if _, set := p.Config[key]; !set {
 			return cluster.NotFound("config_key", "project %s has no shared variable %.60q", c.Project, key).
-				WithNearest(key, slices.Sorted(maps.Keys(p.Config))).WithHint("list them: paas config -p " + string(c.Project))
+				WithNearest(key, slices.Sorted(maps.Keys(p.Config))).WithFix("list them", "paas config -p %s", c.Project)
 		}
 		delete(p.Config, key)
 	}

@@ -77,7 +77,7 @@ func (c SetReviews) check(s *cluster.State, settings cluster.ReviewSettings) err
 		return NoSource(c.unit())
 	case p.Parent != "":
 		return cluster.Conflict("reviews", refusal).Because("%s is an environment", p.Name).
-			WithHint("turn them on for its project: paas reviews on -p " + string(p.Parent))
+			WithFix("turn them on for its project", "paas reviews on -p %s", p.Parent)
 	}
 	inherited := map[string]cluster.Secret{}
 	for _, key := range settings.Inherit {
@@ -86,7 +86,7 @@ func (c SetReviews) check(s *cluster.State, settings cluster.ReviewSettings) err
 			inherited[key] = cluster.Secret{}
 		} else if len(shared) == 0 {
 			return cluster.NotFound("config_key", refusal).Because("project %s has no shared variable %.60q", p.Name, key).
-				WithHint("list them: paas config -p " + string(p.Name))
+				WithFix("list them", "paas config -p %s", p.Name)
 		}
 		maps.Copy(inherited, shared)
 	}
@@ -110,7 +110,7 @@ func checkReviewSettings(s *cluster.State, app *cluster.App, settings cluster.Re
 	for _, key := range settings.Inherit {
 		if len(selectedBy(key, app.Config)) == 0 {
 			return cluster.NotFound("config_key", refusal).Because("app %s has no environment variable %s", app.Name, key).
-				WithHint("list them: paas config -a " + string(app.Name))
+				WithFix("list them", "paas config -a %s", app.Name)
 		}
 		for _, l := range app.Links {
 			if to, err := s.App(l.To); err == nil && to.Service != nil && slices.Contains(app.VariablesOf(l), key) {
@@ -217,14 +217,14 @@ func (c ChangeReview) apply(d *cluster.Draft) (Outcome, error) {
 	if branch && c.Action == ReviewDeploy && reviews.Find(c.ID) == nil {
 		if len(reviews.Open) >= cluster.MaxReviews {
 			return Outcome{}, cluster.Conflict("reviews", "%s already has %d reviews", u, cluster.MaxReviews).
-				WithHint("close some of them first: paas reviews " + u.Flag())
+				WithFix("close some of them first", "paas reviews %s", u.Flag())
 		}
 		reviews.Open = append(reviews.Open, cluster.Review{ID: c.ID})
 	}
 	r := reviews.Find(c.ID)
 	if r == nil {
 		return Outcome{}, cluster.NotFound("review", "%s has no review of %s", u, c.ID.Describe()).
-			WithHint("list them: paas reviews " + u.Flag())
+			WithFix("list them", "paas reviews %s", u.Flag())
 	}
 	e := cluster.Event{Target: string(c.ID)}
 	switch c.Action {
@@ -256,14 +256,14 @@ func (c ChangeReview) apply(d *cluster.Draft) (Outcome, error) {
 // short one.
 func (c ChangeReview) checkApproval(r *cluster.Review) error {
 	refused := cluster.Conflict("review_commit", "%s was not approved", c.ID.Describe())
-	hint := fmt.Sprintf("review that commit, then run: paas reviews approve %s --commit %s %s", c.ID, r.Head.Commit, c.unit().Flag())
+	fix := cluster.NewFix("review that commit, then approve it", "paas reviews approve %s --commit %s %s", c.ID, r.Head.Commit, c.unit().Flag())
 	switch {
 	case r.Head.Trusted || r.Head.Commit == "":
 		return refused.Because("it needs no approval: its branch is in the app's repository")
 	case c.Commit != r.Head.Commit && strings.HasPrefix(r.Head.Commit, c.Commit):
-		return refused.Because("the full hash of its commit is required, because short hashes can be forged").WithHint(hint)
+		return refused.Because("the full hash of its commit is required, because short hashes can be forged").WithFixes(fix)
 	case c.Commit != r.Head.Commit:
-		return refused.Because("its newest commit is %s", r.Head.Commit).WithHint(hint)
+		return refused.Because("its newest commit is %s", r.Head.Commit).WithFixes(fix)
 	case r.Approved == c.Commit:
 		return errUnchanged
 	}

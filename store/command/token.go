@@ -169,7 +169,7 @@ func putRule(b By, d *cluster.Draft, t cluster.Token) error {
 			d.RemoveToken(other.ID)
 		default:
 			return cluster.Conflict("token_exists", "CI rule %s already exists", t.Name).
-				WithHint("choose another name, or revoke the rule: paas token revoke " + string(other.ID))
+				WithFix("choose another name, or revoke the rule", "paas token revoke %s", other.ID)
 		}
 	}
 	d.PutToken(t)
@@ -187,7 +187,7 @@ func putKey(b By, d *cluster.Draft, t cluster.Token) error {
 	if other := d.State().TokenWithKey(t.SSHKey.PublicKey); other != nil {
 		if !other.Expired(b.At) {
 			return cluster.Conflict("ssh_key_exists", "the SSH key is already in use").
-				WithHint("use another key, or remove this one first: paas keys remove " + t.SSHKey.Fingerprint)
+				WithFix("use another key, or remove this one first", "paas keys remove %s", t.SSHKey.Fingerprint)
 		}
 		d.RemoveToken(other.ID)
 	}
@@ -207,7 +207,7 @@ func putJobToken(b By, d *cluster.Draft, t cluster.Token) error {
 	if err != nil || rule.CI == nil || rule.Expired(b.At) || rule.User != t.User ||
 		!cluster.ScopeRights(rule.Scope, rule.Apps).Covers(cluster.ScopeRights(t.Scope, t.Apps)) {
 		return cluster.Conflict("ci_rule", "the token was not created").
-			Because("its CI rule has expired, or was revoked or changed").WithHint("list the rules: paas token list")
+			Because("its CI rule has expired, or was revoked or changed").WithFix("list the rules", "paas token list")
 	}
 	if t.ExpiresAt.IsZero() || rule.Expired(t.ExpiresAt) {
 		t.ExpiresAt = rule.ExpiresAt

@@ -114,10 +114,10 @@ func (c UpdateUser) checkAppRole(d *cluster.Draft, u *cluster.User, app cluster.
 	case role > cluster.RoleNone && role <= u.Role:
 		return cluster.Conflict("role_covered", "access to app %s was not changed", app).
 			Because("%s has the cluster-wide role %s, which already includes it", u.Name, u.Role).
-			WithHint("change that role: paas " + everywhere)
+			WithFix("change that role", "paas %s", everywhere)
 	case role == cluster.RoleNone && u.Apps[app] == cluster.RoleNone && u.Role > cluster.RoleNone:
 		return cluster.Conflict("role_covered", "%s keeps access to app %s", u.Name, app).
-			Because("%s has the cluster-wide role %s", u.Name, u.Role).WithHint("change that role: paas " + everywhere)
+			Because("%s has the cluster-wide role %s", u.Name, u.Role).WithFix("change that role", "paas %s", everywhere)
 	case role == cluster.RoleNone && u.Apps[app] == cluster.RoleNone:
 		return cluster.NotFound("access", "%s has no access to app %s", u.Name, app).
 			WithFix("list the users with access", "paas access -a %s", app)

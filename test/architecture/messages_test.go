@@ -27,6 +27,7 @@ var messageReaders = map[string]string{
 	"cli/observe/logs_search.go":        "it searches an app's output",
 	"project/importer/heroku/client.go": "the messages are Heroku's",
 	"cluster/alert_rules.go":            "it fills in a template",
+	"cluster/alert_fixes.go":            "it checks whether a user has replaced a template",
 	"ui/deploys/releases.go":            "it looks for a commit's hash",
 
 	"project/apply.go":            "it only avoids repeating words",
@@ -60,4 +61,33 @@ func readsMessage(n ast.Node) bool {
 		return (n.Op == token.EQL || n.Op == token.NEQ) && literal && is(n.X, messageField) && is(n.Y, wordPattern)
 	}
 	return false
+}
+
+var (
+	// textOnlyCall matches the functions that send a hint or a warning without a fix.
+	textOnlyCall = regexp.MustCompile(`\.(WithHint|TextOnly|failHint|Warn|warn|note|refuse|differs)$`)
+	// commandAtEnd matches a literal that offers a command, as opposed to a sentence about paas.
+	commandAtEnd = regexp.MustCompile(`(see|run|it|them|one|that): paas |: paas (help|[a-z ]+ -)`)
+	// terminalOnly matches the code whose messages never reach the dashboard.
+	terminalOnly = regexp.MustCompile(`^(cli|project/importer|terraform)/`)
+)
+
+func TestCommandsInHintsAndWarningsAreFixes(t *testing.T) {
+	for _, s := range code(t) {
+		if terminalOnly.MatchString(s.path) || testSupport.MatchString(s.path) {
+			continue
+		}
+		ast.Inspect(s.file, func(n ast.Node) bool {
+			call, ok := n.(*ast.CallExpr)
+			if !ok || !textOnlyCall.MatchString(types.ExprString(call.Fun)) {
+				return true
+			}
+			for _, arg := range call.Args {
+				if commandAtEnd.MatchString(types.ExprString(arg)) {
+					t.Errorf("%s: the dashboard and MCP need the command as a cluster.Fix", s.at(arg))
+				}
+			}
+			return true
+		})
+	}
 }

@@ -35,7 +35,7 @@ func partsOf(f cluster.Fix) []Part {
 	case f.Command != "":
 		return withPage(f)
 	}
-	return linkCommands(f.Text)
+	return []Part{{Text: f.Text}}
 }
 
 func withPage(f cluster.Fix) []Part {

@@ -47,47 +47,34 @@ func TestFixesNamePagesAndFields(t *testing.T) {
 		if got := markdown(Of(cluster.Fixes{c.fix})); got != c.want {
 			t.Errorf("%q:\n got %q\nwant %q", c.fix, got, c.want)
 		}
-		if got := markdown(ofText(c.fix.String())); c.fix.Command != "" && got != c.want {
-			t.Errorf("%q as text:\n got %q\nwant %q", c.fix, got, c.want)
+		all := cluster.Fixes{cluster.Details("", "paas events"), c.fix}
+		if got, want := Text("web: "+c.fix.String(), all), "web: "+Plain(Of(all[1:])); c.fix.Command != "" && got != want {
+			t.Errorf("%q as a warning:\n got %q\nwant %q", c.fix, got, want)
 		}
 	}
 }
 
-// ofText shows the hint of an older version.
-func ofText(hint string) []Part { return Of((&cluster.Error{Hint: hint}).AllFixes()) }
-
-func TestACommandAtTheEndOfAWarningBecomesAPage(t *testing.T) {
-	for text, want := range map[string]string{
-		"for the limits, see: paas help compose.":           "for the limits, see the manual.",
-		"Starting (follow it: paas builds log b-1 -a shop)": "Starting (follow it: open the Deployments page)",
-	} {
-		if got := Text(text); got != want {
-			t.Errorf("got %q, want %q", got, want)
+func TestTextWithoutItsFixIsKept(t *testing.T) {
+	other := cluster.Fixes{cluster.Details("", "paas events -a web")}
+	for _, text := range []string{"", "it failed: paas sets PORT", "see: paas events -a web2", "deploy it: git push paas main"} {
+		if got := markdown(Of((&cluster.Error{Hint: text}).AllFixes())); got != text || Text(text, other) != text {
+			t.Errorf("%q became %q and %q", text, got, Text(text, other))
 		}
 	}
 }
 
-func TestAPrintedFixGetsTheSameLinkAsItsData(t *testing.T) {
-	for _, f := range []cluster.Fix{cluster.NewFix("list them", "paas releases -a shop"), cluster.Details("", "paas events -a shop"),
-		cluster.Details("it failed", "paas help compose"), cluster.Details("it has no page", "paas nothing")} {
-		if got, want := markdown(ofText(f.String())), markdown(Of(cluster.Fixes{f})); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
-
-func TestOtherTextIsKept(t *testing.T) {
-	for _, text := range []string{"", "paas sets PORT; remove it", "it failed: paas sets PORT", "untrack it: git rm -r --cached DIR",
-		"add this key:\n\nssh-ed25519 AAAA paas shop", "deploy it: git push paas main"} {
-		if got := markdown(ofText(text)); got != text || Text(text) != text {
-			t.Errorf("%q became %q and %q", text, got, Text(text))
+func TestTheCommandsOfAlertsHavePlaces(t *testing.T) {
+	for _, r := range cluster.DefaultAlertRules() {
+		labels := map[string]string{"app": "shop", "process": "report", "project": "shop", "node": "n1"}
+		if got := Text(r.Fill(labels, "2"), r.FixFor(labels).List()); strings.Contains(got, "paas ") {
+			t.Errorf("%s shows a command: %s", r.Name, got)
 		}
 	}
 }
 
 // A fix with a new command needs a row in places.
 func TestEveryCommandOfAFixHasAPlace(t *testing.T) {
-	command := regexp.MustCompile(`(?:Fix|Details)\(.*,\s+"paas ([a-z][^"]*)`)
+	command := regexp.MustCompile(`(?:Fix|Details|offer)\(.*?,\s+"paas ([a-z][^"]*)`)
 	fixes := 0
 	for _, dir := range strings.Fields("api builder cluster project scheduler server services store") {
 		err := filepath.WalkDir("../../"+dir, func(file string, _ fs.DirEntry, err error) error {
@@ -113,9 +100,11 @@ func TestEveryCommandOfAFixHasAPlace(t *testing.T) {
 }
 
 func FuzzLinksStayInTheDashboard(f *testing.F) {
-	f.Add("see: paas logs -a //example.com\nsee: paas help ?&\nsee: paas link")
-	f.Fuzz(func(t *testing.T, hint string) {
-		for _, p := range ofText(hint) {
+	for _, command := range []string{"paas logs -a //example.com", "paas help ?&", "paas link"} {
+		f.Add(command)
+	}
+	f.Fuzz(func(t *testing.T, command string) {
+		for _, p := range Of(cluster.Fixes{{Command: command}}) {
 			if p.Address != "" && (p.Address[0] != '/' || strings.Contains(p.Address, "//")) {
 				t.Errorf("a link leads to %q", p.Address)
 			}

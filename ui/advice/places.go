@@ -70,6 +70,7 @@ var places = []place{
 	{"build", "“Builds” in the manual", "/manual/builds"},
 	{"cp,proxy", "“Processes” in the manual", "/manual/processes"},
 	{"export", "“Docker Compose” in the manual", "/manual/compose"},
+	{"import", "“Migrating from Docker platforms” in the manual", "/manual/from-docker"},
 	{"doctor", "“Troubleshooting” in the manual", "/manual/troubleshooting"},
 	{"install,uninstall,up,down,server,agent", "“Installation” in the manual", "/manual/install"},
 	{"cluster recover,nodes disk,nodes label", "“Cluster” in the manual", "/manual/cluster"},

@@ -14,6 +14,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/cluster/metric"
+	"paas/ui/advice"
 	"paas/ui/humanize"
 	"paas/ui/web"
 )
@@ -189,7 +190,7 @@ func checkRule(ctx context.Context, v *web.Visit) (*web.View, error) {
 	default:
 		lines := web.Changes{Title: "Current matches"}
 		for _, a := range found.Found {
-			lines.Lines = append(lines.Lines, web.Change{Sign: "!", Text: a.Summary})
+			lines.Lines = append(lines.Lines, web.Change{Sign: "!", Text: advice.Text(a.Summary, a.Fix.List())})
 		}
 		if more := found.Total - len(found.Found); more > 0 {
 			lines.Lines = append(lines.Lines, web.Change{Text: fmt.Sprintf("and %d more", more)})
@@ -327,8 +328,9 @@ func findings(ctx context.Context, v *web.Visit, name cluster.AlertName, r api.S
 var placeholderRE = cluster.Pattern(`\{\{\s*(\w+)\s*\}\}`)
 
 // Describe returns a rule's summary with words for its placeholders: "N% of the requests to APP fail".
-func (*alertsPage) Describe(summary string) string {
-	return placeholderRE().ReplaceAllStringFunc(summary, func(placeholder string) string {
+func (*alertsPage) Describe(r cluster.AlertRule) string {
+	template := advice.Text(r.Summary, r.Fix().List())
+	return placeholderRE().ReplaceAllStringFunc(template, func(placeholder string) string {
 		if name := placeholderRE().FindStringSubmatch(placeholder)[1]; name != "value" {
 			return strings.ToUpper(name)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/ui/advice"
 	"paas/ui/humanize"
 	"paas/ui/web"
 )
@@ -71,7 +72,7 @@ func saveTraffic(ctx context.Context, v *web.Visit, change api.ChangeTraffic, he
 // trafficNotes returns the server's warnings as sentences.
 func trafficNotes(info *api.TrafficInfo) (notes []string) {
 	for _, note := range info.Notes {
-		notes = append(notes, humanize.Capital(note)+".")
+		notes = append(notes, humanize.Capital(advice.Text(note, info.Fixes))+".")
 	}
 	return notes
 }

@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/services"
+	"paas/ui/advice"
 	"paas/ui/fixes"
 	"paas/ui/humanize"
 	"paas/ui/sources"
@@ -164,7 +165,7 @@ func deployGit(ctx context.Context, v *web.Visit) (string, error) {
 		}
 		if in.Token != "" || in.GitHubApp { // without credentials, no webhook or commit status is expected
 			for _, text := range setup.Warnings {
-				notes = append(notes, humanize.Capital(text))
+				notes = append(notes, humanize.Capital(advice.Text(text, setup.Fixes)))
 			}
 		}
 		return notes, nil

@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/ui/advice"
 	"paas/ui/humanize"
 	"paas/ui/web"
 )
@@ -104,7 +105,7 @@ func applyFix(ctx context.Context, v *web.Visit) (string, error) {
 		return "", err
 	}
 	for i, text := range preview.Warnings {
-		preview.Warnings[i] = humanize.Capital(text) + "."
+		preview.Warnings[i] = humanize.Capital(advice.Text(text, preview.Fixes)) + "."
 	}
 	if f.Kind != api.FixDatabase || a.Current != 0 || a.Project != nil { // otherwise the link retries
 		steps = append(steps, api.TaskStep{App: a.Name, Rollback: retry})

@@ -9,7 +9,6 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/ui/advice"
 	"paas/ui/humanize"
 )
 
@@ -124,7 +123,7 @@ func Building(a *api.AppInfo) bool { return a.Build != nil && a.Build.State == c
 
 // BuildFailure explains why a.Build has failed.
 func BuildFailure(a *api.AppInfo) string {
-	reason := strings.TrimPrefix(advice.Text(format.PlainText(a.Build.Failure)), "the build failed: ")
+	reason := strings.TrimPrefix(format.PlainText(a.Build.Failure), "the build failed: ")
 	text := strings.TrimSuffix(strings.TrimSuffix(humanize.Capital(a.Build.FailureText())+": "+reason, "."), ": ") + "."
 	if a.Current != 0 {
 		text += fmt.Sprintf(" %s keeps running.", a.Current)
@@ -136,7 +135,7 @@ func BuildFailure(a *api.AppInfo) string {
 func Failure(a *api.AppInfo) string {
 	text := fmt.Sprintf("%s %s", a.Last.Release, a.Last.FailureText())
 	if f := a.Last.Failure; f != nil && f.Message != "" {
-		text += ": " + advice.Text(format.PlainText(f.Message))
+		text += ": " + format.PlainText(f.Message)
 	}
 	if a.Current != 0 {
 		return text + fmt.Sprintf(". %s keeps running.", a.Current)

@@ -12,7 +12,6 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/ui/advice"
 )
 
 // Ago returns the time since t in one unit: "3 min", "2 days".
@@ -88,7 +87,7 @@ func Sentence(err error) string {
 	if !errors.As(err, &e) {
 		return "Something went wrong. See the server's log for details."
 	}
-	return Capital(advice.Text(e.Error())) + "."
+	return Capital(e.Error()) + "."
 }
 
 // ShortCommit abbreviates a commit hash.

@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/ui/advice"
 	"paas/ui/humanize"
 	"paas/ui/web"
 )
@@ -50,14 +51,14 @@ func showPromotion(c *web.Confirmation, plan *api.PromotionPlan) {
 	skipped := web.Changes{Title: "Not promoted"}
 	for _, s := range plan.Services {
 		if s.Skipped != "" {
-			skipped.Lines = append(skipped.Lines, web.Change{Sign: "=", Name: s.Service, Text: s.Skipped})
+			skipped.Lines = append(skipped.Lines, web.Change{Sign: "=", Name: s.Service, Text: advice.Text(s.Skipped, s.Fix.List())})
 			continue
 		}
 		list := web.Changes{Title: fmt.Sprintf("%s: %s of %s to %s", s.Service, s.Release, s.From, s.To)}
 		if p := s.Preview; p != nil {
 			list.Lines = append(web.EffectLines(p.Effects, p.Moves), web.ChangeLines(p.Changes)...)
 			for _, text := range p.Warnings {
-				list.Lines = append(list.Lines, web.Change{Sign: "!", Text: text})
+				list.Lines = append(list.Lines, web.Change{Sign: "!", Text: advice.Text(text, p.Fixes)})
 			}
 			if p.Downtime != "" {
 				list.Lines = append(list.Lines, web.Change{Sign: "!", Text: p.Effect()})

@@ -6,6 +6,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/ui/advice"
 	"paas/ui/humanize"
 	"paas/ui/web"
 )
@@ -65,7 +66,7 @@ func ReadSettings(f *web.Form) api.SourceSettings {
 // DescribeSetup adds the warnings of a new source to o, and the webhook if the user has to create it.
 func DescribeSetup(o *web.Outcome, setup *api.SourceSetup) {
 	for _, w := range setup.Warnings {
-		o.Notes = append(o.Notes, humanize.Capital(w))
+		o.Notes = append(o.Notes, humanize.Capital(advice.Text(w, setup.Fixes)))
 	}
 	if setup.HookSecret != "" {
 		o.Notes = append(o.Notes, "paas polls the repository for new commits. To deploy them sooner, add this webhook to it.")

@@ -92,7 +92,7 @@ func successOf(t *api.TaskInfo, a *api.AppInfo, back string) *web.Outcome {
 	o := &web.Outcome{Heading: w.done, Line: w.line, Notes: t.Notes, Links: []web.Link{{Address: back, Name: "Continue"}}}
 	for _, p := range t.Output {
 		if p.Kind == api.ProgressWarning {
-			o.Notes = append(o.Notes, humanize.Capital(advice.Text(p.Text)))
+			o.Notes = append(o.Notes, humanize.Capital(advice.Text(p.Text, p.Fix.List())))
 		}
 	}
 	site := func(url string) web.Link {
@@ -163,14 +163,10 @@ func linesOf(output []api.Progress) (lines []line) {
 		if p.Kind == api.ProgressWaiting && i < len(output)-1 { // it holds only until the next report
 			continue
 		}
-		if p.Fix != nil {
-			p.Text = ""
-			for _, part := range advice.Of(cluster.Fixes{*p.Fix}) {
-				p.Text += part.Text
-			}
-		} else if p.Kind != api.ProgressLine { // other lines are the output of the app
-			p.Text = advice.Text(p.Text)
+		if p.Fix != nil && len(p.Fix.Flags) > 0 {
+			p.Text = advice.Plain(advice.Of(p.Fix.List()))
 		}
+		p.Text = advice.Text(p.Text, p.Fix.List())
 		l := line{Text: p.Text}
 		switch n := p.Instance; {
 		case p.Kind == api.ProgressStep:

@@ -7,6 +7,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/effect"
+	"paas/ui/advice"
 )
 
 // Outcome is the result of a form or of a task.
@@ -89,7 +90,7 @@ func (c *Confirmation) ShowPreview(p *api.Preview) {
 		kept.Lines = append(kept.Lines, Change{Sign: "=", Name: k.Name, Text: k.Text()})
 	}
 	for _, text := range p.Warnings {
-		warnings.Lines = append(warnings.Lines, Change{Sign: "!", Text: text})
+		warnings.Lines = append(warnings.Lines, Change{Sign: "!", Text: advice.Text(text, p.Fixes)})
 	}
 	c.Changes = append(c.Changes, Changes{Title: "Changes", Lines: ChangeLines(p.Changes)}, kept, warnings)
 	c.Changes = slices.DeleteFunc(c.Changes, func(list Changes) bool { return len(list.Lines) == 0 })

@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/project"
+	"paas/ui/advice"
 )
 
 // ShowPlan adds the plan of a project. It removes the button if the plan cannot be applied.
@@ -34,7 +35,8 @@ func (c *Confirmation) ShowPlan(plan *api.ProjectPlan) {
 func (c *Confirmation) addNotes(title, sign string, notes []api.PlanNote) {
 	list := Changes{Title: title}
 	for _, n := range notes {
-		list.Lines = append(list.Lines, Change{Sign: sign, Name: project.Place(n) + ":", Text: strings.TrimSuffix(n.Text+"; "+n.Hint, "; ")})
+		hint := advice.Plain(advice.Of(n.AllFixes()))
+		list.Lines = append(list.Lines, Change{Sign: sign, Name: project.Place(n) + ":", Text: strings.TrimSuffix(n.Text+"; "+hint, "; ")})
 	}
 	if len(notes) > 0 {
 		c.Changes = append(c.Changes, list)

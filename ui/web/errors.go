@@ -41,9 +41,7 @@ func Hint(fixes cluster.Fixes) []advice.Part {
 func Explain(err error) string {
 	text := humanize.Sentence(err) + " "
 	if e, ok := errors.AsType[*cluster.Error](err); ok {
-		for _, p := range Hint(e.AllFixes()) {
-			text += p.Text
-		}
+		text += advice.Plain(Hint(e.AllFixes()))
 	}
 	return strings.TrimSpace(text)
 }
@@ -112,7 +110,7 @@ func (s *Site) Fail(w http.ResponseWriter, r *http.Request, v *Visit, err error)
 // problemOf returns what the user may know of an error. It logs an unexpected one.
 func (s *Site) problemOf(r *http.Request, err error) problem {
 	if e, ok := errors.AsType[*cluster.Error](err); ok {
-		return problem{Message: advice.Text(e.Message), Reason: advice.Text(e.Reason), Hint: e.AllFixes()}
+		return problem{Message: e.Message, Reason: e.Reason, Hint: e.AllFixes()}
 	}
 	s.Log.Error("cannot build page", "path", r.URL.Path, "err", err)
 	return problem{Message: "Something went wrong", Reason: "see the server's log for details"}

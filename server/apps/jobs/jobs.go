@@ -49,7 +49,8 @@ func (s *Service) Jobs(ctx context.Context, name cluster.AppName) ([]api.JobInfo
 	for _, t := range slices.Sorted(maps.Keys(rel.Processes)) {
 		if p := rel.Processes[t]; p.Job != nil {
 			info := describe(st, app, t, p, time.Now())
-			info.Warnings = releaseplan.JobWarnings(st, rel, t)
+			warnings := releaseplan.JobWarnings(st, rel, t)
+			info.Warnings, info.Fixes = warnings.Lines(), warnings.Commands()
 			all = append(all, info)
 		}
 	}

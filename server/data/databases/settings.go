@@ -150,10 +150,10 @@ func (s *Manager) DatabaseSettings(ctx context.Context, name cluster.AppName) (*
 		all.Problem = "the current values are unknown, because the database does not respond" // viewers may not read its output
 	}
 	current, warnings := recipe.ParseSettings(name, out.String())
-	all.Warnings = warnings
 	if release, err := st.Release(name, app.Current); err == nil && st.ActiveDeployment(name) == nil {
-		all.Warnings = append(all.Warnings, recipe.SettingsWarnings(app, release)...)
+		warnings = append(warnings, recipe.SettingsWarnings(app, release)...)
 	}
+	all.Warnings, all.Fixes = warnings.Lines(), warnings.Commands()
 	for _, key := range recipe.SettingNames() {
 		setting := recipe.Settings[key]
 		all.Settings = append(all.Settings, api.DatabaseSetting{Name: key, Current: current[key], Allowed: setting.Allowed(),

@@ -153,7 +153,7 @@ func (s *Manager) awaitInSync(ctx context.Context, r *control.Report, name clust
 func checkVolumeNodes(st *cluster.State, nodes *control.NodeWait, name cluster.AppName, volumes ...cluster.VolumeName) {
 	for v := range st.VolumesOf(name) {
 		if slices.Contains(volumes, v.Name) {
-			nodes.Check(st, v.Node, "if it does not return, see: paas databases info "+string(name))
+			nodes.Check(st, v.Node, cluster.NewFix("if it does not return, check the database", "paas databases info %s", name))
 		}
 	}
 }

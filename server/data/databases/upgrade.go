@@ -157,8 +157,8 @@ func (s *Manager) beginUpgrade(
 	plan := planOf(s.Store.State(), old)
 	wish.Plan, wish.Connections, wish.CPUMilli = plan.Name, plan.Connections, plan.CPUMilli
 	if v, err := s.Store.State().Volume(old, app.Service.Volume()); err == nil && v.Location.Disk != "" {
-		r.Warn(fmt.Sprintf("%s is on %s, but %s is created on the default disk, which needs room for all data; "+
-			"to move it after the upgrade: paas volumes move VOLUME --disk DIR -a %[3]s", old, v.Location.Describe(), next))
+		r.WarnWithFix(cluster.NewFix("to move it after the upgrade", "paas volumes move VOLUME --disk DIR -a %s", next).
+			After("%s is on %s, but %s is created on the default disk, which needs room for all data", old, v.Location.Describe(), next))
 	}
 	if _, err := s.create(ctx, r, wish, app, nil); err != nil {
 		return "", err
@@ -169,8 +169,8 @@ func (s *Manager) beginUpgrade(
 	r.Step("Copying %s to %s", old, next)
 	if err := s.take(ctx, []upgradeStep{{next, services.Close, ""}, {old, services.Publish, ""}, {next, services.Close, ""},
 		{next, services.Subscribe, "copy"}, {old, services.Subscribe, "follow"}}); err != nil {
-		r.Warn(fmt.Sprintf("%s is kept so that you can read its logs; before the next attempt: paas databases "+
-			"destroy %[1]s", next))
+		r.WarnWithFix(cluster.NewFix("before the next attempt", "paas databases destroy %s", next).
+			After("%s is kept so that you can read its logs", next))
 		return "", err
 	}
 	return fmt.Sprintf("%s is replicating from %s; to switch the apps to it: paas databases upgrade %[2]s --switch", next, old),

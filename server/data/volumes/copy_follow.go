@@ -3,7 +3,6 @@ package volumes
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"paas/api"
@@ -83,14 +82,15 @@ func (m *Manager) FollowCopy(ctx context.Context, r *control.Report, begin comma
 	case term.Err() != nil || errors.Is(context.Cause(ctx), deploy.ErrStopping):
 		return nil, cluster.Errorf(cluster.KindUnavailable, "outcome_unknown", "%s continues in the background", v.Operation()).
 			Because("the leader is changing, and the new leader will finish it").
-			WithHint(fmt.Sprintf("watch it: paas events -f -a %s\nsee its state, and how to cancel it: paas volumes -a %[1]s", v.App))
+			WithFixes(cluster.NewFix("watch it", "paas events -f -a %s", v.App),
+				cluster.NewFix("see its state, and how to cancel it", "paas volumes -a %s", v.App))
 	case context.Cause(ctx) == control.ErrTaskCancelled: // the operation decides whether it is too late for a rollback
 		return nil, control.ErrTaskCancelled
 	case ctx.Err() != nil:
 		return nil, errors.Join(context.Cause(ctx), interruptCopy(ctx, m.Plane, id))
 	default:
 		result.Err = cluster.Conflict("volume_used", "%s was rolled back", v.Operation()).Because("another command cancelled it").
-			WithHint("see: paas events -a " + string(v.App))
+			WithDetails("", "paas events -a %s", v.App)
 	}
 	return result.Result, result.Err
 }

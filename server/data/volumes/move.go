@@ -165,8 +165,9 @@ func (m *Manager) awaitMoved(ctx context.Context, r *control.Report, app cluster
 		}
 		if err != nil && !slices.Contains(pending, moved.App) {
 			pending = append(pending, moved.App)
-			r.Warn(fmt.Sprintf("the data is moved, but a replica with volume %s does not serve yet: %s; see: paas status -a %s",
-				moved.Name, control.FailureText(cmp.Or(context.Cause(ctx), err)), moved.App))
+			r.WarnWithFix(cluster.Details("", "paas status -a %s", moved.App).
+				After("the data is moved, but a replica with volume %s does not serve yet: %s", moved.Name,
+					control.FailureText(cmp.Or(context.Cause(ctx), err))))
 		}
 	}
 }

@@ -182,8 +182,8 @@ func (m *Manager) warnOfLostNeighbors(r *control.Report, app cluster.AppName, na
 	for _, other := range st.ColocatedWith(v)[1:] {
 		if other.Node != "" && other.Node != v.Node || m.reports.Missing(st, other) {
 			found = true
-			r.Warn(fmt.Sprintf("%s cannot start until volume %s is restored too: paas volumes restore %[2]s --in-place -a %[3]s",
-				other.FirstAttachment(), other.Name, other.App))
+			r.WarnWithFix(cluster.NewFix(fmt.Sprintf("%s cannot start until volume %s is restored too", other.FirstAttachment(), other.Name),
+				"paas volumes restore %s --in-place -a %s", other.Name, other.App))
 		}
 	}
 	return found

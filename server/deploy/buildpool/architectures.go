@@ -138,7 +138,7 @@ func (r *run) tolerate(err error) error {
 		return cluster.Errorf(cluster.KindBuildFailed, "build.architecture", "the app was not built for %s", r.arch).
 			Because("%s", control.ErrorLine(err)).WithHint("fix the error, or " + skip).Wrap(err)
 	}
-	r.request.Warn(fmt.Sprintf("continuing without this architecture: %s; to skip it, %s", control.ErrorLine(err), skip))
+	r.request.Warn(cluster.Fix{Text: "to skip it, " + skip}.After("continuing without this architecture: %s", control.ErrorLine(err)))
 	return nil
 }
 
@@ -146,7 +146,7 @@ func (r *run) tolerate(err error) error {
 func labelOutput(req *builder.Request, label string, mu *sync.Mutex) {
 	step, warn := req.Step, req.Warn
 	req.Step = func(text string) { step(label + text) }
-	req.Warn = func(text string) { warn(label + text) }
+	req.Warn = func(f cluster.Fix) { f.Text = label + f.Text; warn(f) }
 	req.Log = labelledLog{req.Log, label, mu}
 }
 

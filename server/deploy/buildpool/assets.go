@@ -28,12 +28,12 @@ func (p *Pool) keepAssets(ctx context.Context, job Job, result *builder.Result) 
 		kept, err := p.config.Images.KeepAssets(ctx, *image, previous, dir)
 		if err != nil {
 			p.Log.Warn("failed to keep the assets of a release", "app", string(job.App.Name), "err", err)
-			req.Warn(fmt.Sprintf("the assets of %s were not kept: %s; see: paas help deploying", current.Version, control.ErrorLine(err)))
+			req.Warn(cluster.Details("", "paas help deploying").After("the assets of %s were not kept: %s", current.Version, control.ErrorLine(err)))
 			return
 		}
 		if kept.Omitted > 0 {
-			req.Warn(fmt.Sprintf("%s of %s did not fit into the limit of %s", format.Count(kept.Omitted, "asset"), current.Version,
-				format.Bytes(builder.MaxAssetBytes)))
+			req.Warn(cluster.Fix{Text: fmt.Sprintf("%s of %s did not fit into the limit of %s", format.Count(kept.Omitted, "asset"), current.Version,
+				format.Bytes(builder.MaxAssetBytes))})
 		}
 		if kept.Files > 0 {
 			req.Step("Keeping " + format.Count(kept.Files, "asset") + " of earlier builds")

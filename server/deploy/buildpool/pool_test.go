@@ -105,7 +105,8 @@ func (b *bed) addAgent(arch string, build buildFunc) {
 
 func (b *bed) job(req builder.Request) Job {
 	say := func(text string) { _, _ = fmt.Fprintln(&b.log, text) }
-	req.App, req.Dir, req.Log, req.Step, req.Warn = "blog", b.t.TempDir(), &b.log, say, say
+	req.App, req.Dir, req.Log, req.Step = "blog", b.t.TempDir(), &b.log, say
+	req.Warn = func(f cluster.Fix) { say(f.String()) }
 	return Job{ID: "b-1", App: b.Store.State().LookupApp("blog"), Request: req, Source: b.NewSource(req.Dir),
 		Built: func(cluster.Image) {}}
 }

@@ -184,7 +184,7 @@ func (a *attempt) handle(ctx context.Context, e worker.Event, position int) erro
 	case e.Step != "":
 		a.request.Step(e.Step)
 	case e.Warning != "":
-		a.request.Warn(e.Warning)
+		a.request.Warn(e.Fix.List().Of(e.Warning))
 	default:
 		_, _ = io.WriteString(a.request.Log, e.Log) // a log never fails its build
 	}

@@ -80,7 +80,7 @@ func (r *run) build(ctx context.Context) (*builder.Result, error) {
 			return nil, cluster.Errorf(cluster.KindUnavailable, "build_nodes", "the build was interrupted %d times", losses).
 				Because("%s", r.lastFailure).WithFix("check the memory and disks of the build nodes", "paas nodes")
 		}
-		r.request.Warn(r.lastFailure + "; the build starts again")
+		r.request.Warn(cluster.Fix{Text: r.lastFailure + "; the build starts again"})
 	}
 }
 

@@ -38,10 +38,10 @@ func checkable(st *cluster.State, app *cluster.App) error {
 	refused := cluster.Conflict("updates", "the image of %s cannot be checked", app.Name)
 	switch image := imageOf(st, app); {
 	case st.Temporary(app) || app.Destroying:
-		return refused.Because("the app is temporary, or is being destroyed").WithHint("list the other images: paas updates")
+		return refused.Because("the app is temporary, or is being destroyed").WithFix("list the other images", "paas updates")
 	case image == "":
 		return refused.Because("the app does not run an image from a registry").
-			WithHint("an app that paas builds gets newer base images with: paas rebuild -a " + string(app.Name))
+			WithFix("an app that paas builds gets newer base images", "paas rebuild -a %s", app.Name)
 	case strings.Contains(image, "@"):
 		return refused.Because("it is pinned to a digest").WithHint("deploy the image by its tag")
 	}

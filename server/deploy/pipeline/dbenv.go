@@ -100,8 +100,8 @@ func (p Pipeline) addDatabaseVariables(r *control.Report, app *cluster.App, a *r
 	value, variables := strings.Join(names, ","), strings.Join(patterns, " and ")
 	if runsWithDatabase(app) {
 		if _, hasDriver := config["DB_CONNECTION"]; !hasDriver {
-			r.Warn(fmt.Sprintf("the app reads %s, so it may not use the database in %s; to switch to it, without moving any data: "+
-				"paas config set %s=%s -a %s", variables, dbenv.Source, dbenv.Setting, value, app.Name))
+			r.WarnWithFix(cluster.NewFix("to switch to it, without moving any data", "paas config set %s=%s -a %s", dbenv.Setting, value, app.Name).
+				After("the app reads %s, so it may not use the database in %s", variables, dbenv.Source))
 		}
 		return nil
 	}

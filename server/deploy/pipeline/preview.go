@@ -106,9 +106,10 @@ func (s *service) previewLink(st *cluster.State, app *cluster.App, decide deploy
 
 func (s *service) previewPromotion(ctx context.Context, st *cluster.State, app *cluster.App, in api.Promote) (*api.Preview, error) {
 	var warnings []string
+	var fixes cluster.Fixes
 	a, o, err := s.promoted(ctx, control.NewReport(func(p api.Progress) {
 		if p.Kind == api.ProgressWarning {
-			warnings = append(warnings, p.Text)
+			warnings, fixes = append(warnings, p.Text), append(fixes, p.Fix.List()...)
 		}
 	}), st, app, in)
 	if err != nil {
@@ -116,7 +117,7 @@ func (s *service) previewPromotion(ctx context.Context, st *cluster.State, app *
 	}
 	p, err := previewOf(releaseplan.PlanRelease(st, app, *a, o))
 	if err == nil {
-		p.Warnings = append(warnings, p.Warnings...)
+		p.Warnings, p.Fixes = append(warnings, p.Warnings...), append(fixes, p.Fixes...)
 	}
 	return p, err
 }
@@ -126,6 +127,6 @@ func previewOf(plan *releaseplan.Plan, err error) (*api.Preview, error) {
 	if err != nil {
 		return nil, err
 	}
-	plan.Warnings = append(plan.Warnings, plan.Advice...)
+	plan.Warn(plan.Advice...)
 	return &plan.Preview, nil
 }

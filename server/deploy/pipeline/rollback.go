@@ -141,10 +141,11 @@ func (s *service) findImage(ctx context.Context, app *cluster.App, rel *cluster.
 	if rel.Image.Repository == "" || cluster.KindOf(s.EnsureImage(ctx, rel.Image)) != cluster.KindNotFound {
 		return nil // an unreachable server may have it
 	}
-	hint := "deploy its source again: paas deploy -a " + string(app.Name)
+	fix := cluster.NewFix("deploy its source again", "paas deploy -a %s", app.Name)
 	if rel.Commit != "" {
-		hint = fmt.Sprintf("rebuild it from its commit: git push --force paas %.12s:%s", rel.Commit, cmp.Or(app.DeployBranch, "main"))
+		fix = cluster.Fix{Text: fmt.Sprintf("rebuild it from its commit: git push --force paas %.12s:%s", rel.Commit,
+			cmp.Or(app.DeployBranch, "main"))}
 	}
 	return cluster.Conflict("image_lost", "cannot roll back to %s of app %s", rel.Version, app.Name).
-		Because("no server has its image: backups include only the images of current releases").WithHint(hint)
+		Because("no server has its image: backups include only the images of current releases").WithFixes(fix)
 }

@@ -132,7 +132,8 @@ func (r *run) start(ctx context.Context, release *cluster.Release, title string,
 	case cluster.CheckImage:
 		r.report.Line("it runs, and passes the HEALTHCHECK of its image if that has one")
 	default:
-		r.report.Warn(title + " runs, but its health check makes no request, so it misses failing queries; see: paas help health checks")
+		r.report.WarnWithFix(cluster.Details(title+" runs, but its health check makes no request, so it misses failing queries",
+			"paas help health checks"))
 	}
 	return true, nil
 }

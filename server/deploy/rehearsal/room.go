@@ -54,7 +54,7 @@ func (r *run) checkDisks(e *cluster.Error) error {
 		node := r.copies[i].Node
 		for _, s := range r.config.Spaces(node) {
 			if s.Level == cluster.SpaceFull {
-				return e.Because("the disk of %s is %s", control.NodeName(r.Store.State(), node), s).WithHint(cluster.FreeSpaceAdvice)
+				return e.Because("the disk of %s is %s", control.NodeName(r.Store.State(), node), s).WithFixes(cluster.FreeSpace())
 			}
 		}
 	}

@@ -140,18 +140,18 @@ func selectImages(made *builder.Result, archs []string) {
 }
 
 // architectureWarnings names the nodes that cannot run a build's images.
-func architectureWarnings(st *cluster.State, made *builder.Result) []string {
+func architectureWarnings(st *cluster.State, made *builder.Result) (warnings cluster.Fixes) {
 	count := nodesFor(st, made.Processes)
-	var warnings []string
 	for _, arch := range slices.Sorted(maps.Keys(count)) {
 		if _, runs := (&cluster.Release{Image: made.Image, Variants: made.Variants}).ImageFor(arch); runs {
 			continue
 		}
-		why := "no " + arch + " node has built it; see: paas help build nodes"
+		w := cluster.Details("no "+arch+" node has built it", "paas help build nodes")
 		if made.Method == string(detect.MethodImage) || made.Method == builder.MethodArchive {
-			why = "it is only for " + made.Image.Arch + "; to use all nodes, deploy a multi-platform image from a registry with --image"
+			w = cluster.Fix{Text: "it is only for " + made.Image.Arch + "; to use all nodes, deploy a multi-platform image from a registry with --image"}
 		}
-		warnings = append(warnings, fmt.Sprintf("the image cannot run on %s, because %s", format.Count(count[arch], arch+" node"), why))
+		w.Text = fmt.Sprintf("the image cannot run on %s, because %s", format.Count(count[arch], arch+" node"), w.Text)
+		warnings = append(warnings, w)
 	}
 	return warnings
 }

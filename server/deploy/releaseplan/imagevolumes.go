@@ -65,9 +65,9 @@ func UnsavedPaths(st *cluster.State, app *cluster.App) []string {
 }
 
 // SaveAdvice tells how to keep the files at one of UnsavedPaths.
-func SaveAdvice(at string) string {
-	return fmt.Sprintf("if it holds no data, add %s to the service's tmpfs; otherwise copy the files out, add the path to "+
-		"its volumes, apply, and copy them back: paas cp --help", at)
+func SaveAdvice(at string) cluster.Fix {
+	return cluster.NewFix("otherwise copy the files out, add the path to its volumes, apply, and copy them back", "paas cp --help").
+		After("if it holds no data, add %s to the service's tmpfs", at)
 }
 
 // ImageVolumes returns the volumes that a release with o needs for the VOLUME paths of its image. It refuses a release
@@ -75,7 +75,7 @@ func SaveAdvice(at string) string {
 func (o Overrides) ImageVolumes(st *cluster.State, app *cluster.App, declared []string) (all []ImageVolume, err error) {
 	if lost := o.Unmounted(st, app.Name, UnsavedPaths(st, app)); len(lost) > 0 {
 		return nil, cluster.Conflict("project", "a new release of %s would delete its files in %s", app.Name, lost[0]).
-			Because("the image declares a VOLUME there, but the running replica has no volume for it").WithHint(SaveAdvice(lost[0]))
+			Because("the image declares a VOLUME there, but the running replica has no volume for it").WithFixes(SaveAdvice(lost[0]))
 	}
 	for _, at := range o.Unmounted(st, app.Name, declared) {
 		if t := o.Declaration.Type(); max(o.MaxReplicas, app.Scaled(t), app.Autoscale[t].Max) > 1 {

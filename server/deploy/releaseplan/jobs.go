@@ -2,7 +2,6 @@ package releaseplan
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -42,23 +41,23 @@ func manualJob(in api.SetJob) (*cluster.ManualJob, error) {
 }
 
 // JobWarnings names the volumes that other processes of a release mount, and a job does not.
-func JobWarnings(st *cluster.State, r *cluster.Release, job cluster.ProcessType) (warnings []string) {
+func JobWarnings(st *cluster.State, r *cluster.Release, job cluster.ProcessType) (warnings cluster.Fixes) {
 	seen := MountsOf(st, r.App, []cluster.ProcessType{job})
 	for _, m := range MountsOf(st, r.App, slices.Sorted(maps.Keys(r.Processes))) {
 		if slices.ContainsFunc(seen, func(x Mount) bool { return x.Path == m.Path || x.Owner == m.Owner && x.Volume == m.Volume }) {
 			continue
 		}
-		advice := fmt.Sprintf("to share it: paas volumes attach %s %s --process %s -a %s", m.Volume, format.ShellQuote(m.Path), job, r.App)
+		fix := cluster.NewFix("to share it", "paas volumes attach %s %s --process %s -a %s", m.Volume, format.ShellQuote(m.Path), job, r.App)
 		if r.Declaration != nil {
-			advice = "to share it, make the job a service of the Compose file"
+			fix = cluster.Fix{Text: "to share it, make the job a service of the Compose file"}
 		}
-		seen, warnings = append(seen, m), append(warnings, fmt.Sprintf("job %s does not see volume %s at %s; %s", job, m.Volume, m.Path, advice))
+		seen, warnings = append(seen, m), append(warnings, fix.After("job %s does not see volume %s at %s", job, m.Volume, m.Path))
 	}
 	return warnings
 }
 
 // changedJobWarnings returns the JobWarnings of the jobs that are new, or have another command.
-func changedJobWarnings(was, now side) (warnings []string) {
+func changedJobWarnings(was, now side) (warnings cluster.Fixes) {
 	for _, t := range slices.Sorted(maps.Keys(now.release.Processes)) {
 		old, p := was.release.Processes[t], now.release.Processes[t]
 		if p.Job != nil && (old.Job == nil || !slices.Equal(old.Command, p.Command)) {

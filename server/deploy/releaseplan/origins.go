@@ -2,7 +2,6 @@ package releaseplan
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"paas/cluster"
@@ -21,14 +20,14 @@ func MarkOverrides(st *cluster.State, app *cluster.App, set map[string]cluster.S
 }
 
 // TrafficWarnings names the rules of an app's file that do not apply, because a command has restricted the app in their place.
-func TrafficWarnings(st *cluster.State, app *cluster.App) (warnings []string) {
+func TrafficWarnings(st *cluster.State, app *cluster.App) (warnings cluster.Fixes) {
 	file, rules := st.FileTraffic(app), app.Traffic
 	if file == nil || rules == nil {
 		return nil
 	}
 	ignored := func(key, setting string) {
-		warnings = append(warnings, fmt.Sprintf("%s in the file has no effect, because a command has set %s; see: paas traffic -a %s",
-			key, setting, app.Name))
+		warnings = append(warnings, cluster.Details(key+" in the file has no effect, because a command has set "+setting,
+			"paas traffic -a %s", app.Name))
 	}
 	if len(file.Allow) > 0 && !slices.Equal(file.Allow, rules.Allow) {
 		ignored("allow", "the allowlist")

@@ -37,7 +37,8 @@ type Plan struct {
 	// Command is nil if there is nothing to release.
 	Command *command.CreateRelease
 	// Steps are reported before the rollout, and Advice after it has succeeded.
-	Steps, Advice []string
+	Steps  []string
+	Advice cluster.Fixes
 }
 
 func (p *Plan) warn(format string, args ...any) {
@@ -75,6 +76,7 @@ func PlanRelease(st *cluster.State, app *cluster.App, a Artifact, o Overrides) (
 	}
 	preview.Effects, preview.Moves = effects, api.MovesOf(effects)
 	preview.Changes, preview.Warnings = append(preview.Changes, gate...), slices.Concat(p.Warnings, warnings, preview.Warnings)
+	preview.Fixes = slices.Concat(p.Fixes, preview.Fixes)
 	p.Preview, p.Advice = *preview, replicaAdvice(command.Settled(after, app.Name), app, preview.Release)
 	return p, nil
 }
@@ -97,8 +99,8 @@ func (p *Plan) adapt(st *cluster.State, app *cluster.App, made builder.Result, o
 		fitReview(st, app, &made)
 	}
 	dropped := applyManualSettings(&made, o.Declaration, manualSettings(st, app, o.Settings))
-	p.Warnings = slices.Concat(p.Warnings, dropped, sizeWarnings(made.Processes), architectureWarnings(st, &made),
-		volumeWarnings(st, app.Name, &made, o))
+	p.Warnings = slices.Concat(p.Warnings, dropped, sizeWarnings(made.Processes))
+	p.Warn(slices.Concat(architectureWarnings(st, &made), volumeWarnings(st, app.Name, &made, o))...)
 	return &made
 }
 

@@ -65,13 +65,13 @@ func TestImagesAreChosenForTheNodesThatRunThem(t *testing.T) {
 	if made.Image.Arch != "arm64" || !slices.Equal(made.Variants, []cluster.Image{{Arch: "amd64"}}) {
 		t.Errorf("selected %+v and %+v", made.Image, made.Variants)
 	}
-	wantWarnings(t, architectureWarnings(d.State(), made))
+	wantWarnings(t, architectureWarnings(d.State(), made).Lines())
 	intel, arm := cluster.Image{Digest: "1", Arch: "amd64"}, cluster.Image{Digest: "2", Arch: "arm64"}
 	made = &builder.Result{Image: intel}
 	if keepVariants(made, &cluster.Release{Image: arm, Variants: []cluster.Image{intel}}); !slices.Equal(made.Variants, []cluster.Image{arm}) {
 		t.Errorf("after a failed pull for arm64: %+v", made.Variants)
 	}
-	wantWarnings(t, architectureWarnings(d.State(), &builder.Result{Method: "node", Image: cluster.Image{Arch: "amd64"}}),
+	wantWarnings(t, architectureWarnings(d.State(), &builder.Result{Method: "node", Image: cluster.Image{Arch: "amd64"}}).Lines(),
 		"cannot run on 2 arm64 nodes, because no arm64 node has built it")
 }
 
@@ -79,10 +79,10 @@ func TestDataThatWouldBeLostIsNamed(t *testing.T) {
 	d := mixedCluster()
 	d.PutVolume(cluster.Volume{ID: "vol-1", App: "blog", Name: "data", Process: "web", Path: "/data"})
 	made := &builder.Result{Volumes: []string{"/data", "/data/deep", "/run"}}
-	wantWarnings(t, volumeWarnings(d.State(), "blog", made, Overrides{}), "VOLUME /data/deep")
+	wantWarnings(t, volumeWarnings(d.State(), "blog", made, Overrides{}).Lines(), "VOLUME /data/deep")
 	made = &builder.Result{Processes: map[cluster.ProcessType]cluster.Process{cluster.ProcessRelease: {}}}
-	wantWarnings(t, volumeWarnings(d.State(), "blog", made, Overrides{}), "the release command runs without volume data")
-	wantWarnings(t, volumeWarnings(d.State(), "shop", made, Overrides{}))
+	wantWarnings(t, volumeWarnings(d.State(), "blog", made, Overrides{}).Lines(), "the release command runs without volume data")
+	wantWarnings(t, volumeWarnings(d.State(), "shop", made, Overrides{}).Lines())
 }
 
 func TestARequestedCanaryOverridesTheManifest(t *testing.T) {

@@ -2,7 +2,6 @@ package releaseplan
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -49,12 +48,13 @@ func Describe(before, after *cluster.State, name cluster.AppName) *api.Preview {
 			all.record(api.OpAdd, "run", "the release command")
 		}
 	}
-	p.Changes, p.Warnings = all, append(SeedWarnings(was.release, now.mounts, all), changedJobWarnings(was, now)...)
+	p.Changes, p.Warnings = all, SeedWarnings(was.release, now.mounts, all)
+	p.Warn(changedJobWarnings(was, now)...)
 	if requiresSignIn(was.release) && !requiresSignIn(now.release) {
-		p.Warnings = append(p.Warnings, "removing sign_in does not turn sign-in off; to do that: paas traffic unset sign-in -a "+string(was.release.App))
+		p.Warn(cluster.NewFix("removing sign_in does not turn sign-in off; to do that", "paas traffic unset sign-in -a %s", was.release.App))
 	}
 	if p.Release != 0 {
-		p.Warnings = append(p.Warnings, TrafficWarnings(after, now.app)...)
+		p.Warn(TrafficWarnings(after, now.app)...)
 	}
 	for _, t := range slices.Sorted(maps.Keys(was.release.Processes)) {
 		if n := was.app.Quantity(t); n > 0 && (p.Release != 0 || now.app.Generation[t] != was.app.Generation[t]) {
@@ -64,8 +64,8 @@ func Describe(before, after *cluster.State, name cluster.AppName) *api.Preview {
 	}
 	_, served := was.release.Processes[cluster.ProcessWeb]
 	if _, serves := now.release.Processes[cluster.ProcessWeb]; served && !serves {
-		p.Warnings = append(p.Warnings, fmt.Sprintf("%s has no web process, so %s will stop responding; to undo: paas rollback %s -a %s",
-			p.Release, before.Settings().Host(name), was.app.Current, name))
+		p.Warn(cluster.NewFix("to undo", "paas rollback %s -a %s", was.app.Current, name).
+			After("%s has no web process, so %s will stop responding", p.Release, before.Settings().Host(name)))
 	}
 	return p
 }

@@ -1,7 +1,6 @@
 package releaseplan
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -67,12 +66,12 @@ func (p *Plan) dropUnsupported(st *cluster.State, processes map[cluster.ProcessT
 }
 
 // replicaAdvice warns if release v of app has too few replicas to run, or too many for a database.
-func replicaAdvice(st *cluster.State, app *cluster.App, v cluster.ReleaseVersion) (all []string) {
+func replicaAdvice(st *cluster.State, app *cluster.App, v cluster.ReleaseVersion) (all cluster.Fixes) {
 	if app.Service != nil || app.IsReview() { // their process types are idle on purpose
 		return nil
 	}
 	for _, t := range idleTypes(st, app.Name, v, app.Current) {
-		all = append(all, fmt.Sprintf("%s has no replicas yet; start one: paas scale %s=1 -a %s", t, t, app.Name))
+		all = append(all, cluster.NewFix("start one", "paas scale %s=1 -a %s", t, app.Name).After("%s has no replicas yet", t))
 	}
 	return append(all, services.ConnectionWarnings(st, app.Name)...)
 }

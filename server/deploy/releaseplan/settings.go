@@ -24,7 +24,8 @@ func (p *Plan) keepSettings(app *cluster.App, a Artifact, o Overrides) {
 	build := o.Settings.Apply(app.OwnBuildSettings())
 	if build != app.OwnBuildSettings() {
 		p.Before = append(p.Before, command.UpdateApp{By: o.By, Name: app.Name, Build: &build})
-		p.warn("later builds also use these commands and this Dockerfile, even if the deployment fails; to change them: paas apps update --help")
+		p.Warn(cluster.NewFix("to change them", "paas apps update --help").
+			After("later builds also use these commands and this Dockerfile, even if the deployment fails"))
 	}
 	if before := app.Manual[cluster.ProcessWeb]; app.Current == 0 && o.Settings.Web(before) != before {
 		p.Before = append(p.Before, command.AdjustProcess{By: o.By, App: app.Name, Type: cluster.ProcessWeb, Settings: o.Settings.Web(before)})

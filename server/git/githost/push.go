@@ -265,7 +265,7 @@ func (g *Host) unmoved(p *push, u *refUpdate) error {
 	if now == u.New {
 		return cluster.Conflict("deployed_meanwhile", "nothing left to deploy").
 			Because("an earlier push delivered %.7s to %s while this one was waiting", now, control.PlainLine(strings.TrimPrefix(u.Name, "refs/heads/"))).
-			WithHint(resultHint(cluster.UnitOfRepository(p.app)))
+			WithFixes(showResult(cluster.UnitOfRepository(p.app)))
 	}
 	if now != u.move().Old {
 		return cluster.Conflict("branch_moved", "the push was not deployed").
@@ -275,11 +275,11 @@ func (g *Host) unmoved(p *push, u *refUpdate) error {
 	return nil
 }
 
-func resultHint(u cluster.Unit) string {
+func showResult(u cluster.Unit) cluster.Fix {
 	if u.Project != "" {
-		return "check the services: paas status " + u.Flag()
+		return cluster.NewFix("check the services", "paas status %s", u.Flag())
 	}
-	return "check the current release: paas releases " + u.Flag()
+	return cluster.NewFix("check the current release", "paas releases %s", u.Flag())
 }
 
 // rehearse refuses what git would refuse after the deploy.

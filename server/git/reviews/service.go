@@ -43,7 +43,8 @@ func (m *Manager) reviews(ctx context.Context, u cluster.Unit) (*api.ReviewList,
 	}
 	out := &api.ReviewList{Reviews: m.list(st, p)}
 	if p.Reviews != nil {
-		out.Settings, out.Warnings = &p.Reviews.ReviewSettings, warnings(st, p)
+		all := warnings(st, p)
+		out.Settings, out.Warnings, out.Fixes = &p.Reviews.ReviewSettings, all.Lines(), all.Commands()
 	}
 	if w := m.watcher(u); w != nil {
 		if problem := w.problem.Load(); problem != nil {
@@ -58,17 +59,17 @@ func (m *Manager) reviews(ctx context.Context, u cluster.Unit) (*api.ReviewList,
 	return out, nil
 }
 
-func warnings(st *cluster.State, p *parent) (all []string) {
+func warnings(st *cluster.State, p *parent) (all cluster.Fixes) {
 	if p.Source == nil {
-		all = append(all, fmt.Sprintf("%s follows no repository, so only its pushed branches can have review apps; "+
-			"for pull requests: paas source set URL -a %[1]s", p.Name()))
+		all = append(all, cluster.NewFix("for pull requests", "paas source set URL -a %s", p.Name()).
+			After("%s follows no repository, so only its pushed branches can have review apps", p.Name()))
 	}
 	if st.ReviewsNeedCertificates() {
-		all = append(all, fmt.Sprintf("without a wildcard certificate, the cluster creates at most %d review apps per week; "+
-			"see: paas help tls", cluster.ReviewNamesPerWeek))
+		all = append(all, cluster.Details("", "paas help tls").
+			After("without a wildcard certificate, the cluster creates at most %d review apps per week", cluster.ReviewNamesPerWeek))
 	}
 	if len(p.Reviews.Open) >= cluster.MaxReviews {
-		all = append(all, fmt.Sprintf("only the oldest %d pull requests are considered", cluster.MaxReviews))
+		all = append(all, cluster.Fix{Text: fmt.Sprintf("only the oldest %d pull requests are considered", cluster.MaxReviews)})
 	}
 	return all
 }

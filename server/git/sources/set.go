@@ -273,8 +273,9 @@ func (m *Manager) store(
 	}
 	if st := m.Store.State(); s.ForgeHook != 0 || s.GitHubApp {
 		if domain := st.Settings().Domain; !domain.Private() && !m.HasPublicCertificate(st, domain) {
-			out.Warnings = append(out.Warnings, "webhooks fail until "+string(domain)+" has a public certificate, so paas polls "+
-				"for commits; to get one: paas settings set acme-email=EMAIL")
+			fix := cluster.NewFix("to get one", "paas settings set acme-email=EMAIL").
+				After("webhooks fail until %s has a public certificate, so paas polls for commits", domain)
+			out.Warnings, out.Fixes = append(out.Warnings, fix.String()), append(out.Fixes, fix)
 		}
 	} else {
 		out.HookSecret, err = m.hookSecret(s)

@@ -66,7 +66,7 @@ func (a *Alerter) CheckAlertRule(ctx context.Context, name cluster.AlertName, in
 	}
 	out.Total = len(found)
 	for _, c := range found[:min(maxCheckResults, len(found))] {
-		out.Found = append(out.Found, api.FoundAlert{Labels: c.Labels, Summary: c.Summary(&r)})
+		out.Found = append(out.Found, api.FoundAlert{Labels: c.Labels, Summary: c.Summary(&r), Fix: r.FixFor(c.Labels)})
 	}
 	return out, nil
 }

@@ -107,7 +107,7 @@ func (c *clone) completePlan(ctx context.Context, plan *api.ProjectPlan) error {
 			case cluster.KindOf(err) == cluster.KindUnavailable:
 				return err
 			case err != nil:
-				plan.Refusals = append(plan.Refusals, api.PlanNote{Service: s.Name, Text: control.ErrorLine(err), Hint: hintOf(err)})
+				plan.Refusals = append(plan.Refusals, api.PlanNote{Service: s.Name, Text: control.ErrorLine(err)}.WithFixes(fixesOf(err)...))
 			case needed:
 				plan.Notes = append(plan.Notes, api.PlanNote{Service: s.Name,
 					Text: fmt.Sprintf("volume %s of %s has no backup yet, and is backed up first", v.Name, app.Name)})
@@ -124,13 +124,13 @@ func (c *clone) completePlan(ctx context.Context, plan *api.ProjectPlan) error {
 		}
 	}
 	if kept := slices.DeleteFunc(slices.Sorted(maps.Keys(c.secrets)), func(s string) bool { return c.inherited[s] }); c.request.CopyData && len(kept) > 0 {
-		plan.Notes = append(plan.Notes, api.PlanNote{Text: "the copied data may need the source's " + strings.Join(kept, ", "),
-			Hint: "to keep a secret: --inherit " + kept[0]})
+		plan.Notes = append(plan.Notes, api.PlanNote{Text: "the copied data may need the source's " + strings.Join(kept, ", ")}.
+			WithFixes(cluster.FlagFix("to keep a secret", "inherit="+kept[0])))
 	}
 	if c.request.CopyData && plan.Verdict != nil && len(plan.Verdict.Unplaced) == 0 {
 		nodeFor := func(s *api.ProjectService) cluster.NodeID { return plan.Verdict.Nodes[s.Name] }
 		if err := c.checkRoom(ctx, copiesOf(c.st, c.source.Name, &c.project, tempcopy.Backup), nodeFor); err != nil {
-			plan.Refusals = append(plan.Refusals, api.PlanNote{Key: "data", Text: control.ErrorLine(err), Hint: hintOf(err)})
+			plan.Refusals = append(plan.Refusals, api.PlanNote{Key: "data", Text: control.ErrorLine(err)}.WithFixes(fixesOf(err)...))
 		}
 	}
 	if len(plan.Refusals) > 0 {
@@ -142,11 +142,11 @@ func (c *clone) completePlan(ctx context.Context, plan *api.ProjectPlan) error {
 	return nil
 }
 
-func hintOf(err error) string {
+func fixesOf(err error) cluster.Fixes {
 	if e, ok := errors.AsType[*cluster.Error](err); ok {
-		return e.Hint
+		return e.AllFixes()
 	}
-	return ""
+	return nil
 }
 
 // dataOf returns the volumes of an app that the clone gets a copy of.

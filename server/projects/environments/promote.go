@@ -93,7 +93,8 @@ func skipDowngrades(st *cluster.State, plan *api.PromotionPlan) {
 	}
 	for i, image := range images {
 		if s := &plan.Services[i]; older[image] != nil {
-			s.Release, s.Preview, s.Skipped = 0, nil, fmt.Sprintf("%s; to do that: paas promote %s %s", older[image][:1], s.From, s.To)
+			fix := cluster.NewFix("to do that", "paas promote %s %s", s.From, s.To).After("%s", older[image][:1])
+			s.Release, s.Preview, s.Skipped, s.Fix = 0, nil, fix.String(), &fix
 		}
 	}
 }

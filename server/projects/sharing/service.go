@@ -45,7 +45,7 @@ func (m *Manager) ProjectConfig(ctx context.Context, name cluster.ProjectName) (
 	keys, stale := []api.ConfigKey{}, staleWarnings(st, p)
 	for _, key := range slices.Sorted(maps.Keys(p.Config)) {
 		keys = append(keys, api.ConfigKey{Key: key, Project: name, Refers: p.Config[key].Refers, Fingerprint: p.Config[key].String(),
-			Warning: stale[key]})
+			Warning: stale[key].String(), Fix: stale[key].IfCommand()})
 	}
 	return keys, nil
 }

@@ -1,7 +1,6 @@
 package sharing
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,7 +15,7 @@ func warnOfStaleCopies(r *control.Report, st *cluster.State, name cluster.Projec
 	p, _ := st.Project(name)
 	stale := staleWarnings(st, p)
 	for _, key := range slices.Sorted(maps.Keys(stale)) {
-		r.Warn(stale[key])
+		r.WarnWithFix(stale[key])
 	}
 	return len(stale) > 0
 }
@@ -24,8 +23,8 @@ func warnOfStaleCopies(r *control.Report, st *cluster.State, name cluster.Projec
 // staleWarnings returns a warning for each variable of which the file of p's Git source has left an earlier value in a
 // service. The last deployed commit is not applied in place of one that is held or has failed, because that one may have
 // been applied in part, and its migrations may have run.
-func staleWarnings(st *cluster.State, p cluster.Project) map[string]string {
-	all := map[string]string{}
+func staleWarnings(st *cluster.State, p cluster.Project) map[string]cluster.Fix {
+	all := map[string]cluster.Fix{}
 	if p.Source == nil {
 		return all
 	}
@@ -38,8 +37,10 @@ func staleWarnings(st *cluster.State, p cluster.Project) map[string]string {
 		for _, app := range apps {
 			names = append(names, string(app))
 		}
-		all[key] = fmt.Sprintf("the old value of %s stays in %s, wherever the Compose file uses it, because %s",
-			key, strings.Join(names, ", "), obstacle(p))
+		warning := obstacle(p)
+		warning.Text = fmt.Sprintf("the old value of %s stays in %s, wherever the Compose file uses it, because %s",
+			key, strings.Join(names, ", "), warning.Text)
+		all[key] = warning
 	}
 	return all
 }
@@ -60,18 +61,21 @@ func addPossibleCopies(stale map[string][]cluster.AppName, st *cluster.State, p 
 }
 
 // obstacle returns why the source of p has not applied its file, and what a user can do.
-func obstacle(p cluster.Project) string {
-	last := p.Source.Last
+func obstacle(p cluster.Project) cluster.Fix {
+	last, details := p.Source.Last, cluster.Details("", "paas source -p %s", p.Name)
 	switch {
 	case p.Source.Paused:
-		return fmt.Sprintf("the Git source is paused; to apply the file: paas source resume -p %s", p.Name)
+		return cluster.NewFix("the Git source is paused; to apply the file", "paas source resume -p %s", p.Name)
 	case last == nil:
-		return fmt.Sprintf("the Git source has not applied a commit since it was set; see: paas source -p %s", p.Name)
+		return details.After("the Git source has not applied a commit since it was set")
 	case last.State == cluster.CommitHeld:
-		return fmt.Sprintf("commit %.7s waits for approval; push another commit, or review this one: paas projects approve %s", last.Commit, p.Name)
+		return cluster.NewFix("push another commit, or review this one", "paas projects approve %s", p.Name).
+			After("commit %.7s waits for approval", last.Commit)
 	case last.State == cluster.CommitFailed:
-		return fmt.Sprintf("commit %.7s has failed; push a fix for the error in: paas source -p %s", last.Commit, p.Name)
+		details.Text = "push a fix"
+		return details.After("commit %.7s has failed", last.Commit)
+	case last.State == cluster.CommitSkipped:
+		details.Text = "push another commit"
 	}
-	advice := map[cluster.CommitState]string{cluster.CommitSkipped: "push another commit, and see"}[last.State]
-	return fmt.Sprintf("commit %.7s is %s; %s: paas source -p %s", last.Commit, last.State, cmp.Or(advice, "see"), p.Name)
+	return details.After("commit %.7s is %s", last.Commit, last.State)
 }

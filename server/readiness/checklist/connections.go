@@ -1,8 +1,6 @@
 package checklist
 
 import (
-	"strings"
-
 	"paas/api"
 	"paas/cluster"
 	"paas/services"
@@ -19,8 +17,7 @@ func checkConnections(st *cluster.State) *api.ChecklistItem {
 			item = done("all databases accept the connections of their apps, even during a deployment")
 		case d.Fits():
 		case item == nil || item.State == api.ChecklistDone:
-			_, command, _ := strings.Cut(d.Remedies()[0], ": ")
-			item = open(d.String(), "requests fail when a database refuses connections", command, app.Name)
+			item = open(d.String(), "requests fail when a database refuses connections", d.Remedies()[0].Command, app.Name)
 		default:
 			item.Apps = append(item.Apps, app.Name)
 		}
