@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"paas/api"
 	"paas/identity"
 )
 
@@ -129,6 +130,20 @@ func (f *fleet) notUp() string {
 			return m.name + " is no node yet:\n" + tail(m.said(), 3)
 		case i >= 0 && (list[i].State == "up") != m.running():
 			return fmt.Sprintf("%s is %s, and runs: %v", m.name, list[i].State, m.running())
+		}
+	}
+	return ""
+}
+
+// notVoting names a server that has joined, but does not count for the quorum yet.
+func (f *fleet) notVoting() string {
+	var status api.ClusterStatus
+	if err := f.api(f.members[0]).call(f.t.Context(), http.MethodGet, "/v1/status", nil, &status); err != nil {
+		return err.Error()
+	}
+	for _, m := range status.Members {
+		if !m.Voter {
+			return m.Name + " is no voter"
 		}
 	}
 	return ""

@@ -76,6 +76,7 @@ func newFleet(t testing.TB, p plan) *fleet {
 		m.join()
 	}
 	f.allUp(60 * time.Second)
+	f.await("all servers vote", 30*time.Second, f.notVoting)
 	t.Logf("%d servers and %d agents are up after %v", p.servers, p.agents, time.Since(began).Round(time.Millisecond))
 	return f
 }

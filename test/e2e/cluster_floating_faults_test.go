@@ -143,9 +143,9 @@ func newFloatingFleet(t *testing.T, kind string) *fleet {
 	return f
 }
 
-// replacedAfter returns how long after a loss the last replica of shop became healthy.
-func (f *fleet) replacedAfter(loss time.Time, via *member) time.Duration {
-	var last time.Time
+// replacedAfter returns how long after a loss the last replica of shop was placed, and became healthy.
+func (f *fleet) replacedAfter(loss time.Time, via *member) (placed, healthy time.Duration) {
+	var created, last time.Time
 	f.await("3 replicas are healthy", time.Minute, func() string {
 		var ps struct {
 			Allocations []struct {
@@ -159,7 +159,7 @@ func (f *fleet) replacedAfter(loss time.Time, via *member) time.Duration {
 		healthy := 0
 		for _, a := range ps.Allocations {
 			if !a.NodeDown && a.Desired == cluster.DesiredRun && a.Observed.State == cluster.AllocationHealthy {
-				healthy, last = healthy+1, cluster.Later(last, a.HealthyAt)
+				healthy, created, last = healthy+1, cluster.Later(created, a.CreatedAt), cluster.Later(last, a.HealthyAt)
 			}
 		}
 		if healthy < 3 || last.Before(loss) {
@@ -167,7 +167,7 @@ func (f *fleet) replacedAfter(loss time.Time, via *member) time.Duration {
 		}
 		return ""
 	})
-	return last.Sub(loss).Round(10 * time.Millisecond)
+	return created.Sub(loss).Round(10 * time.Millisecond), last.Sub(loss).Round(10 * time.Millisecond)
 }
 
 // loseEachHolder powers each server off and cuts it off while it holds the address, next to keepalived.
@@ -187,7 +187,8 @@ func (f *fleet) loseEachHolder(limit time.Duration, repair func()) {
 			f.t.Logf("RESULT %s %s (%s): paas %s, keepalived %s", how, m.name, role, took, theirs())
 			within(f.t, "new connections", took, limit)
 			if len(dead) > 0 {
-				f.t.Logf("RESULT %s %s (%s): its replicas are healthy elsewhere after %s", how, m.name, role, f.replacedAfter(began, f.holder(10*time.Second)))
+				placed, healthy := f.replacedAfter(began, f.holder(10*time.Second))
+				f.t.Logf("RESULT %s %s (%s): its %d replicas are placed after %s, and healthy after %s", how, m.name, role, len(dead), placed, healthy)
 			}
 			if f.holder(10*time.Second) == m {
 				f.t.Errorf("%s still holds the address", m.name)
