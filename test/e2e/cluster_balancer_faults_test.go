@@ -44,7 +44,17 @@ func (f *fleet) behindHAProxy() *host {
 }
 
 func TestFaultClusterBehindALoadBalancer(t *testing.T) {
+	newFleet(t, plan{kind: "balancer", servers: 3}).upgradeBehindHAProxy(t)
+}
+
+func TestFaultClusterBehindALoadBalancerWithLoss(t *testing.T) {
 	f := newFleet(t, plan{kind: "balancer", servers: 3})
+	f.slowDown()
+	f.upgradeBehindHAProxy(t)
+}
+
+// upgradeBehindHAProxy upgrades, drains and stops servers while visitors come through HAProxy.
+func (f *fleet) upgradeBehindHAProxy(t *testing.T) {
 	for _, m := range f.members {
 		m.end(syscall.SIGTERM)
 		m.installProgram()

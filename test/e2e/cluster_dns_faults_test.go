@@ -96,11 +96,15 @@ func TestFaultClusterDNSFollowsTheRouters(t *testing.T) {
 	contains(t, "the status", f.told("cluster", "status"), "apps.example.com, shop.example.com follow the routers")
 
 	for i, m := range slices.Concat(f.members, f.members) {
+		lossy := i%2 == 1
+		if lossy {
+			f.slowDown()
+		}
 		how, role := []string{"kill", "cut"}[i/3], map[bool]string{true: "leader", false: "follower"}[f.leader() == m]
 		others, began := slices.DeleteFunc(slices.Clone(f.members), func(o *member) bool { return o == m }), time.Now()
 		f.bed.must(t, how, m.index)
 		f.awaitRecords(time.Minute, others...)
-		t.Logf("RESULT %s %s (%s): its records are gone after %s", how, m.name, role, time.Since(began).Round(10*time.Millisecond))
+		t.Logf("RESULT %s %s (%s, lossy: %t): its records are gone after %s", how, m.name, role, lossy, time.Since(began).Round(10*time.Millisecond))
 		if within(t, "the records are gone", time.Since(began), 15*time.Second); how == "kill" {
 			m.pid = 0
 			m.powerOn()

@@ -215,21 +215,22 @@ func TestFaultClusterFloatingAddressOutlastsEachServer(t *testing.T) {
 	f.loseEachHolder(3*time.Second, func() {})
 }
 
-// TestFaultClusterFloatingAddressWithLoss has a round trip of 40 ms between the servers, and loses 1 % of the packets.
+// slowDown gives the servers a round trip of 40 ms, and loses 1 % of their packets, until the network is healed.
+func (f *fleet) slowDown() {
+	for _, m := range f.members {
+		f.bed.must(f.t, "delay", m.index, "10", "0.5") // each way, at each end
+	}
+}
+
 func TestFaultClusterFloatingAddressWithLoss(t *testing.T) {
 	f := newFloatingFleet(t, "lossy")
-	slowDown := func() {
-		for _, m := range f.members {
-			f.bed.must(t, "delay", m.index, "10", "0.5") // each way, at each end
-		}
-	}
 	failovers := func() (n int) {
 		for _, m := range f.members {
 			n += strings.Count(m.said(), "floating address taken")
 		}
 		return n + f.leaderChanges() + strings.Count(f.must(f.home, "events", "-n", "1000"), " is down")
 	}
-	slowDown()
+	f.slowDown()
 	before, traffic := failovers(), f.at(floatingIP).load(shopURL, "version=", 8)
 	began, lasts := time.Now(), drillTime(15*time.Minute)
 	f.awaitTrue("time passes", lasts+time.Minute, func() bool { return time.Since(began) >= lasts })
@@ -237,7 +238,7 @@ func TestFaultClusterFloatingAddressWithLoss(t *testing.T) {
 	if failovers() != before {
 		t.Error("the address, the leader or a node has failed over")
 	}
-	f.loseEachHolder(6*time.Second, slowDown)
+	f.loseEachHolder(6*time.Second, f.slowDown)
 }
 
 func TestFaultClusterFloatingAddressHasOneHolder(t *testing.T) {

@@ -5,6 +5,7 @@ package e2e
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -24,7 +25,11 @@ func TestFaultClusterWritesOutlastTheLeader(t *testing.T) {
 		"pause":   func(m *member) func() { m.signal(syscall.SIGSTOP); return func() { m.signal(syscall.SIGCONT) } },
 	}
 	sent := 0
-	for _, name := range []string{"cut off", "kill", "cut off", "pause", "cut off", "cut off", "cut off"} {
+	trials := []string{"cut off", "kill", "cut off", "pause", "cut off", "cut off", "cut off"}
+	for i, name := range slices.Concat(trials, trials) {
+		if i >= len(trials) {
+			f.slowDown()
+		}
 		lead, via := f.leader(), f.api(f.followers()[0])
 		addOne := func() {
 			t.Helper()
@@ -39,7 +44,7 @@ func TestFaultClusterWritesOutlastTheLeader(t *testing.T) {
 		began := time.Now()
 		addOne()
 		took := time.Since(began).Round(10 * time.Millisecond)
-		if t.Logf("RESULT %s: the write took %s", name, took); took >= 5*time.Second {
+		if t.Logf("RESULT %s (lossy: %t): the write took %s", name, i >= len(trials), took); took >= 5*time.Second {
 			t.Errorf("%s: the follower has waited for the old leader", name)
 		}
 		repair()
