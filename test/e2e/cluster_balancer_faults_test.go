@@ -50,6 +50,7 @@ func TestFaultClusterBehindALoadBalancer(t *testing.T) {
 func TestFaultClusterBehindALoadBalancerWithLoss(t *testing.T) {
 	f := newFleet(t, plan{kind: "balancer", servers: 3})
 	f.slowDown()
+	f.commandTime = 12 * time.Minute // TCP carries the release at 0.4 MB/s with such a loss
 	f.upgradeBehindHAProxy(t)
 }
 

@@ -3,8 +3,11 @@
 package e2e
 
 import (
+	"bytes"
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"syscall"
 	"testing"
@@ -12,6 +15,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/internal/testutil/await"
 )
 
 // TestFaultClusterWritesOutlastTheLeader sends a change that must not be repeated to a follower, just after the leader
@@ -22,7 +26,7 @@ func TestFaultClusterWritesOutlastTheLeader(t *testing.T) {
 	faults := map[string]func(*member) (repair func()){
 		"cut off": func(m *member) func() { f.bed.must(t, "cut", m.index); return func() { f.bed.must(t, "heal") } },
 		"kill":    func(m *member) func() { m.end(syscall.SIGKILL); return func() { m.start() } },
-		"pause":   func(m *member) func() { m.signal(syscall.SIGSTOP); return func() { m.signal(syscall.SIGCONT) } },
+		"pause":   func(m *member) func() { m.pause(); return func() { m.signal(syscall.SIGCONT) } },
 	}
 	sent := 0
 	trials := []string{"cut off", "kill", "cut off", "pause", "cut off", "cut off", "cut off"}
@@ -47,7 +51,12 @@ func TestFaultClusterWritesOutlastTheLeader(t *testing.T) {
 		if t.Logf("RESULT %s (lossy: %t): the write took %s", name, i >= len(trials), took); took >= 5*time.Second {
 			t.Errorf("%s: the follower has waited for the old leader", name)
 		}
-		repair()
+		if repair(); name != "kill" {
+			// A leader that returns within seconds has only paused, and lengthens its timeouts. The next trial needs a cluster
+			// without that history.
+			lead.end(syscall.SIGKILL)
+			lead.start()
+		}
 		f.exports(time.Minute)
 		f.allUp(time.Minute)
 		f.await("each write counts once", 10*time.Second, func() string {
@@ -58,4 +67,16 @@ func TestFaultClusterWritesOutlastTheLeader(t *testing.T) {
 			return ""
 		})
 	}
+}
+
+// pause returns when all threads of the process have stopped. Until then, it could commit a request and never respond.
+func (m *member) pause() {
+	m.signal(syscall.SIGSTOP)
+	await.True(m.f.t, "all threads have stopped", func() bool {
+		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", m.pid)) // the pattern is valid
+		return !slices.ContainsFunc(threads, func(path string) bool {
+			status, err := os.ReadFile(path)
+			return err == nil && !bytes.Contains(status, []byte("State:\tT"))
+		})
+	})
 }

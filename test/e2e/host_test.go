@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -26,6 +27,9 @@ import (
 
 // host is one `paas up` with its own data, ports and command-line home.
 type host struct {
+	// commandTime limits each command; 0 means 3 minutes.
+	commandTime time.Duration
+
 	t                           testing.TB
 	bin, home, data             string
 	httpAddr, httpsAddr, listen string
@@ -176,7 +180,7 @@ func (h *host) env() []string {
 // run runs a program in dir and returns what it said and its exit code.
 func (h *host) run(dir, stdin, name string, args ...string) (stdout, stderr string, code int) {
 	h.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(h.commandTime, 3*time.Minute))
 	defer cancel()
 	cmd := h.command(ctx, name, args...)
 	var o, e bytes.Buffer
