@@ -43,6 +43,10 @@ func (p *policy) loggedAddress(client string) string {
 	return p.logAddress.Apply(client)
 }
 
+// serverTimeout is the time that the API and the dashboard may take to respond. A change may wait for a backup, or for replicas
+// to stop.
+const serverTimeout = 10 * time.Minute
+
 // ownTimeout returns the timeout that the app has set, or 0.
 func (p *policy) ownTimeout() time.Duration {
 	if p == nil {

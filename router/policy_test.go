@@ -53,6 +53,15 @@ func withRules(t *testing.T, rules cluster.TrafficRules, test func(*testing.T, *
 	}
 }
 
+func TestTheDashboardMayTakeMinutesToRespond(t *testing.T) {
+	inBubble(t, http.HandlerFunc(pausing), func(t *testing.T, b *bubble) {
+		b.r.SetTable(tableOf(2, routeTo("a.localhost", cluster.Upstream{Allocation: "a-2", Zone: "a", Server: true})))
+		if status, body := get(t, b.client(t, "h2"), "https://a.localhost/?wait=200s"); status != 200 {
+			t.Errorf("got %d %q", status, body)
+		}
+	})
+}
+
 func TestAnAppSetsItsTimeouts(t *testing.T) {
 	withRules(t, cluster.TrafficRules{Timeout: 5 * time.Minute, IdleTimeout: 2 * time.Minute}, func(t *testing.T, _ *bubble, c *http.Client) {
 		for _, query := range []string{"wait=45s", "pause=70s", "wait=290s&pause=110s"} {

@@ -157,6 +157,9 @@ func (r *Router) newRouteLocked(spec *cluster.Route, page string, now time.Time)
 		rt.add(replica, r.config.Node, r.config.Zone)
 		r.usage.allocations[u.Allocation]++
 	}
+	if len(spec.Upstreams) > 0 && spec.Upstreams[0].Server { // only now, so that a silent server is still pinged early
+		rt.policy = newPolicy(&cluster.TrafficRules{Timeout: serverTimeout})
+	}
 	rt.sticky = rt.replicasByToken()
 	rt.canary.keepSessions(rt.sticky)
 	return rt
