@@ -108,7 +108,7 @@ func (c *Handler) oneOff(in mesh.RunRequest) (engine.Spec, error) {
 	}
 	return engine.Spec{Cluster: c.config.Cluster, Assignment: a,
 		Image:  engine.ImageRef{Registry: c.config.Registry(), Image: a.Image},
-		OneOff: &engine.OneOff{Name: engine.RandomName(), Life: c.config.Life, TTY: in.TTY}}, nil
+		OneOff: &engine.OneOff{Name: engine.RandomName(), Life: c.config.Life, TTY: in.TTY, Rows: in.Rows, Cols: in.Cols}}, nil
 }
 
 // ensureImage fetches an image that the engine lacks.

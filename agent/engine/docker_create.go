@@ -87,6 +87,9 @@ func (d *Docker) create(ctx context.Context, s Spec, g gifts, host string, image
 	h.ExtraHosts = []string{docker.HostName + ":" + host}
 	h.ExtraHosts = append(h.ExtraHosts, s.Assignment.HostEntries()...)
 	h.DNS = s.Resolvers
+	if o := s.OneOff; o != nil && o.TTY {
+		h.ConsoleSize = [2]uint{uint(o.Rows), uint(o.Cols)}
+	}
 	applyOptions(c, h, s)
 	confine(h, s)
 	mountFileDirs(h, s)

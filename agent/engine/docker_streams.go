@@ -96,6 +96,9 @@ func (d *Docker) Exec(ctx context.Context, id string, in mesh.ExecRequest) (Stre
 	if in.TTY {
 		o.Env = []string{DefaultTerm}
 	}
+	if in.TTY && in.Rows > 0 {
+		o.ConsoleSize = &[2]uint{uint(in.Rows), uint(in.Cols)}
+	}
 	e, err := d.client().ContainerExecCreate(ctx, id, o)
 	if err != nil {
 		return nil, d.engineError(err)

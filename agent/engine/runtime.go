@@ -256,6 +256,8 @@ type OneOff struct {
 	Name string // makes the container's name unique
 	Life string // identifies the agent's run; leftovers of earlier runs are removed
 	TTY  bool
+	// Rows and Cols are the first size of the terminal, or 0. Docker ignores them before version 23.
+	Rows, Cols uint16
 }
 
 // name is the container's: readable, and unique per allocation.
