@@ -18,6 +18,14 @@ type AccessService interface {
 	// CreateVisit signs the caller's browser in to an app. It returns KindForbidden without a role in the app, and
 	// KindInvalid if the caller is not a browser session or the URL is not the app's.
 	CreateVisit(ctx context.Context, in CreateVisit) (*Visit, error)
+	// Sites lists the permanent apps that require sign-in, and that the caller's browser session may open.
+	Sites(ctx context.Context) ([]Site, error)
+}
+
+// Site is an app that a visitor may open.
+type Site struct {
+	App cluster.AppName `json:"app"`
+	URL string          `json:"url"`
 }
 
 // CreateVisit holds the parameters with which a router has sent a browser to the dashboard.
@@ -67,6 +75,8 @@ type setAccessInput struct {
 var (
 	createVisitRoute = rest.Declare[createVisitInput, *Visit]("POST /v1/visits", "create-visit",
 		"Sign the current browser in to an app", rest.Own(rest.Filtered(cluster.RoleViewer)))
+	listSitesRoute = rest.Declare[noInput, []Site]("GET /v1/sites", "list-sites",
+		"List the apps that the current browser can sign in to", rest.Own(rest.Filtered(cluster.RoleViewer)))
 	listAccessRoute = rest.Declare[inApp, []Access]("GET /v1/apps/{app}/access", "list-access",
 		"List users and their roles in an app", rest.OnApp(cluster.RoleViewer))
 	setAccessRoute = rest.Declare[setAccessInput, *Access]("PUT /v1/apps/{app}/access/{user}", "set-access",
@@ -80,6 +90,7 @@ func addAccessRoutes(t *rest.Table, s AccessService) {
 	rest.Handle(t, setAccessRoute, s.SetAccess)
 	rest.Perform(t, removeAccessRoute, s.RemoveAccess)
 	rest.Handle(t, createVisitRoute, s.CreateVisit)
+	rest.Handle(t, listSitesRoute, s.Sites)
 }
 
 func (c *Client) Access(ctx context.Context, app cluster.AppName) ([]Access, error) {
@@ -96,4 +107,8 @@ func (c *Client) RemoveAccess(ctx context.Context, app cluster.AppName, name clu
 
 func (c *Client) CreateVisit(ctx context.Context, in CreateVisit) (*Visit, error) {
 	return createVisitRoute.Call(ctx, c.rest, createVisitInput{in})
+}
+
+func (c *Client) Sites(ctx context.Context) ([]Site, error) {
+	return listSitesRoute.Call(ctx, c.rest, noInput{})
 }

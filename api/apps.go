@@ -77,12 +77,18 @@ type AppInfo struct {
 	Hung int `json:"hung,omitempty"`
 	// Detection is the version of the detection for the app's next build, unless its paas.toml names one. 0 is the first.
 	Detection int `json:"detection,omitempty"`
+	// Method is how the current release was built, such as node or dockerfile; "" if that is not known.
+	Method string `json:"method,omitempty"`
+	// ProjectTitle is the cluster.Project.Title of the app's project.
+	ProjectTitle string `json:"project_title,omitempty"`
+	// InReviewEnvironment is set if that project is the temporary environment of a review.
+	InReviewEnvironment bool `json:"in_review_environment,omitempty"`
 }
 
 // Private reports whether nothing serves URL, because the app is a service of a project that has no web process, or a
 // child without a route.
 func (a *AppInfo) Private() bool {
-	if a.Child != nil {
+	if a.Child != nil || a.OwnBuildSettings().Worker {
 		return a.URL == string(a.Name.PrivateHost())
 	}
 	if a.Project == nil || a.Service != nil || a.Release == nil {
@@ -109,6 +115,15 @@ func (a *AppInfo) OnlyJobs() (only bool) {
 type destroyAppInput struct {
 	App     cluster.AppName `path:"app" doc:"The app's name"`
 	Confirm cluster.AppName `query:"confirm" required:"true" doc:"The app's name, as confirmation"`
+}
+
+// Serves reports whether the app's release serves public requests.
+func (a *AppInfo) Serves() bool {
+	if a.Release == nil || a.Service != nil || a.Private() {
+		return false
+	}
+	_, serves := a.Release.Processes[cluster.ProcessWeb]
+	return serves
 }
 
 var (

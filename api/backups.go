@@ -158,7 +158,7 @@ type copyVolumeInput struct {
 
 var (
 	listBackupsRoute = rest.Declare[inApp, []ArchiveInfo]("GET /v1/apps/{app}/backups", "list-backups",
-		"List the backups of an app's volumes", rest.OnApp(cluster.RoleViewer))
+		"List the backups of an app's volumes", rest.AgentsRead(rest.OnApp(cluster.RoleViewer)))
 	backUpVolumeRoute = rest.Declare[backUpInput, Progress]("POST /v1/apps/{app}/volumes/{volume}/backups",
 		"back-up-volume", "Create, verify or schedule backups", rest.OnApp(cluster.RoleDeveloper))
 	copyVolumeRoute = rest.Declare[copyVolumeInput, Progress]("POST /v1/apps/{app}/volumes/{volume}/copies",

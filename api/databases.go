@@ -47,6 +47,9 @@ type CreateService struct {
 
 	Settings map[string]string `json:"settings,omitempty" doc:"Settings of the database server, such as work_mem"`
 
+	InProject cluster.ProjectName `json:"project,omitempty" doc:"An existing project to create it in"`
+	For       cluster.AppName     `json:"for,omitempty" doc:"An app to link to it once it runs"`
+
 	// Inherited has the settings of an original, which apply as far as they fit the plan. Only the server sets it.
 	Inherited map[string]string `json:"-"`
 	// CPUMilli is like that of ScaleService. Only the server sets it.
@@ -135,7 +138,9 @@ var (
 	upgradeServiceRoute = rest.Declare[upgradeInput, Progress]("POST /v1/apps/{app}/upgrade", "upgrade-service",
 		"Run one step of a major version upgrade, or add extensions", rest.OnApp(cluster.RoleDeveloper))
 	createServiceRoute = rest.Declare[withBody[CreateService], Progress]("POST /v1/services", "create-service",
-		"Create and start a database", rest.OnCluster(cluster.RoleDeveloper))
+		"Create and start a database", rest.AgentsWrite(rest.OnCluster(cluster.RoleDeveloper)))
+	createProjectServiceRoute = rest.Declare[projectBody[CreateService], Progress]("POST /v1/projects/{project}/databases",
+		"create-project-service", "Create and start a database in a project", rest.Filtered(cluster.RoleDeveloper))
 	scaleServiceRoute = rest.Declare[scaleServiceInput, *DeployResult]("POST /v1/apps/{app}/plan", "scale-service",
 		"Change a database's plan, connection limit or settings", rest.OnApp(cluster.RoleDeveloper))
 )
@@ -146,11 +151,22 @@ func addDatabaseRoutes(t *rest.Table, s DatabaseService) {
 	handleProgress(t, changeStandbyRoute, s.ChangeStandby)
 	handleProgress(t, upgradeServiceRoute, s.UpgradeService)
 	handleProgress(t, createServiceRoute, s.CreateService)
+	handleProgress(t, createProjectServiceRoute,
+		func(ctx context.Context, project cluster.ProjectName, in CreateService, send func(Progress)) (*DeployResult, error) {
+			if in.InProject != "" && in.InProject != project {
+				return nil, cluster.Invalid("project", "the path and the body name different projects")
+			}
+			in.InProject = project
+			return s.CreateService(ctx, in, send)
+		})
 	rest.Handle(t, scaleServiceRoute, s.ScaleService)
 }
 
 func (c *Client) CreateService(ctx context.Context, in CreateService, report func(Progress)) (*DeployResult, error) {
 	q := createServiceRoute.Request(withBody[CreateService]{in})
+	if in.InProject != "" {
+		q = createProjectServiceRoute.Request(projectBody[CreateService]{in.InProject, in})
+	}
 	if in.From != "" {
 		return c.followTask(ctx, c.progress, q, report)
 	}

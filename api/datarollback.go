@@ -77,7 +77,10 @@ func RecoveryCommand(app cluster.AppName) string {
 type DataLine struct{ Sign, Text string }
 
 // Lines describes p, which may be nil.
-func (p *DataPlan) Lines() (lines []DataLine) {
+func (p *DataPlan) Lines() []DataLine { return p.LinesWith(format.Second) }
+
+// LinesWith is Lines with another format of times.
+func (p *DataPlan) LinesWith(moment func(time.Time) string) (lines []DataLine) {
 	if p == nil {
 		return nil
 	}
@@ -90,7 +93,7 @@ func (p *DataPlan) Lines() (lines []DataLine) {
 			add("=", "%s stays, because %s", kind+v.Name, v.Stays)
 			return
 		}
-		add("~", "%s returns to %s, before %s", kind+v.Name, format.Second(v.Moment), p.Before)
+		add("~", "%s returns to %s, before %s", kind+v.Name, moment(v.Moment), p.Before)
 		add("!", "the writes of the last %s stay behind in volume %s", roundedUp(v.Behind), v.Kept)
 		for _, other := range v.Others {
 			add("!", shared, other, v.Name)

@@ -9,16 +9,17 @@ import (
 
 // BuildChange changes an app's build settings. An omitted field keeps its value, and "" removes it.
 type BuildChange struct {
-	StartCommand *string `json:"start_command,omitempty" doc:"The command line of the web process"`
+	StartCommand *string `json:"start_command,omitempty" doc:"The command line of the web process, or of a worker"`
 	BuildCommand *string `json:"build_command,omitempty" doc:"A command that builds an app without a Dockerfile"`
 	Dockerfile   *string `json:"dockerfile,omitempty" doc:"The path of the Dockerfile in the app's directory"`
+	Worker       *bool   `json:"worker,omitempty" doc:"Run only a worker process, which serves no requests"`
 }
 
 // Apply returns b with the change.
 func (c BuildChange) Apply(b cluster.BuildSettings) cluster.BuildSettings {
 	value := func(changed *string, old string) string { return strings.TrimSpace(*cmp.Or(changed, &old)) }
 	return cluster.BuildSettings{StartCommand: value(c.StartCommand, b.StartCommand), BuildCommand: value(c.BuildCommand, b.BuildCommand),
-		Dockerfile: strings.TrimPrefix(value(c.Dockerfile, b.Dockerfile), "./")}
+		Dockerfile: strings.TrimPrefix(value(c.Dockerfile, b.Dockerfile), "./"), Worker: *cmp.Or(c.Worker, &b.Worker)}
 }
 
 // DeploySettings change how an app is built and how its web process runs, together with a deployment. Later deployments

@@ -34,6 +34,8 @@ type DiskUsage struct {
 	// Apps lists all apps with data on the node, and Replicas up to 10 replicas, the largest first.
 	Apps     []AppDiskUse     `json:"apps,omitempty"`
 	Replicas []ReplicaDiskUse `json:"replicas,omitempty"`
+	// Volumes has the bytes of each volume on the node, by its ID.
+	Volumes map[cluster.VolumeID]int64 `json:"volumes,omitempty"`
 	// Problem is the reason why Uses is incomplete.
 	Problem string `json:"problem,omitempty"`
 	// FreedBytes is the result of FreeDisk.

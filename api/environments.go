@@ -57,10 +57,11 @@ type ServicePromotion struct {
 	From    cluster.AppName `json:"from,omitempty"`
 	To      cluster.AppName `json:"to,omitempty"`
 	// Skipped is the reason why the service gets no release, or "". The other fields are empty then.
-	Skipped string                 `json:"skipped,omitempty"`
-	Fix     *cluster.Fix           `json:"fix,omitempty" doc:"The command that promotes a skipped service"`
-	Release cluster.ReleaseVersion `json:"release,omitempty"`
-	Preview *Preview               `json:"preview,omitempty"`
+	Skipped     string                 `json:"skipped,omitempty"`
+	Fix         *cluster.Fix           `json:"fix,omitempty" doc:"The command that promotes a skipped service"`
+	Release     cluster.ReleaseVersion `json:"release,omitempty"`
+	Preview     *Preview               `json:"preview,omitempty"`
+	Rehearsable bool                   `json:"rehearsable,omitempty" doc:"The release has a migration or a web process"`
 }
 
 // Releases returns the releases that p promotes, by service.

@@ -36,6 +36,8 @@ type EventQuery struct {
 	Cursor string          `query:"cursor" maxLength:"2000" doc:"The header Paas-Next-Cursor of the previous page; leads to older events"`
 	Search string          `query:"search" maxLength:"200" doc:"Words that the text, actor or app must contain, in any case"`
 	Action []string        `query:"action" doc:"Any of these actions, such as config.set, or groups of actions, such as config"`
+	// Permanent does not apply to events from before cluster.LevelCauses.
+	Permanent bool `query:"permanent" doc:"Omit the events of review apps, tests and rehearsals"`
 }
 
 const defaultEventLimit, maxEventLimit = 50, 1000
@@ -63,7 +65,8 @@ func (q EventQuery) Filter() func(*cluster.Event) bool {
 	matches := q.Paging().Matcher()
 	return func(e *cluster.Event) bool {
 		includes := func(action string) bool { return e.Action == action || strings.HasPrefix(e.Action, action+".") }
-		return (q.App == "" || e.App == q.App) && (len(q.Action) == 0 || slices.ContainsFunc(q.Action, includes)) &&
+		return (q.App == "" || e.App == q.App) && !(q.Permanent && e.Args.Temporary) &&
+			(len(q.Action) == 0 || slices.ContainsFunc(q.Action, includes)) &&
 			(q.Search == "" || matches(e.Text, e.Actor, string(e.App))) // the call allocates
 	}
 }

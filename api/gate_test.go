@@ -223,7 +223,7 @@ func TestRoutesTakeNoPrivileges(t *testing.T) {
 	for _, r := range s.routes {
 		if r.Method == http.MethodGet || r.Method == http.MethodDelete || strings.HasPrefix(r.Path, "/git/") || r.Once || strings.HasPrefix(r.Path, HookPath) ||
 			slices.Contains([]string{"check-node", "check-source", "check-project-source", "run-job", "promote-deployment", "update-catalog",
-				"check-image", "interrupt-task"}, r.Name) ||
+				"check-image", "start-update", "interrupt-task"}, r.Name) ||
 			strings.HasSuffix(r.Path, "/cancel") || strings.HasSuffix(r.Path, "/test") {
 			continue
 		}

@@ -35,6 +35,11 @@ type Inspection struct {
 	Databases []string `json:"databases,omitempty" doc:"The kinds of databases that the app seems to use"`
 	// Variables are those of .env.example with their example values, and those that app.json requires.
 	Variables map[string]string `json:"variables,omitempty"`
+	// Compose is the Compose file in the root, if it builds an image or there is no other app. Services are its services.
+	Compose  string   `json:"compose,omitempty"`
+	Services []string `json:"services,omitempty"`
+	// HasCompose is set if the root has any Compose file, also one for development, or a .env file that names one.
+	HasCompose bool `json:"has_compose,omitempty"`
 }
 
 var inspectRepositoryRoute = rest.Declare[withBody[InspectRepository], *Inspection]("POST /v1/inspections", "inspect-repository",

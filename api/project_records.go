@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -29,7 +30,8 @@ type ProjectRecordService interface {
 type ProjectSummary struct {
 	Name cluster.ProjectName `json:"name"`
 	ID   cluster.ProjectID   `json:"id,omitempty" doc:"A later project with the same name has another"`
-	// Parent, Review, Cloning, Protected and Template are those of cluster.Project.
+	// Title, Parent, Review, Cloning, Protected and Template are those of cluster.Project.
+	Title     string                 `json:"title,omitempty" doc:"The display name"`
 	Parent    cluster.ProjectName    `json:"parent,omitempty"`
 	Review    *cluster.ProjectReview `json:"review,omitempty"`
 	Cloning   cluster.ProjectName    `json:"cloning,omitempty"`
@@ -43,6 +45,9 @@ type ProjectSummary struct {
 	// Services are sorted by name.
 	Services []ServiceSummary `json:"services"`
 }
+
+// DisplayName returns the title, or else the name.
+func (p *ProjectSummary) DisplayName() string { return cmp.Or(p.Title, string(p.Name)) }
 
 // ServiceSummary is the short form of a project's app.
 type ServiceSummary struct {
@@ -118,6 +123,7 @@ type UpdateProject struct {
 	Protected     *bool             `json:"protected,omitempty"`
 	Add           []cluster.AppName `json:"add,omitempty" maxItems:"200" doc:"Existing apps and databases to add"`
 	Remove        cluster.AppName   `json:"remove,omitempty" doc:"An added app to take out; it keeps running"`
+	Title         *string           `json:"title,omitempty" doc:"A new display name; an empty one removes it"`
 	RestoreConfig bool              `json:"restore_config,omitempty" doc:"Take over the shared variables that a destroyed project of this name has left"`
 }
 

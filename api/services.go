@@ -44,6 +44,7 @@ type Services struct {
 	Links        LinkService
 	Databases    DatabaseService
 	Tuning       DatabaseSettingsService
+	Tables       DatabaseDataService
 	Backups      BackupService
 	Events       EventService
 	Changes      ChangeService
@@ -189,5 +190,6 @@ func addDataRoutes(t *rest.Table, s *Services) {
 	addPortRoutes(t, s.Ports)
 	addDatabaseRoutes(t, s.Databases)
 	addDatabaseSettingsRoutes(t, s.Tuning)
+	addDatabaseDataRoutes(t, s.Tables)
 	addBackupRoutes(t, s.Backups)
 }

@@ -145,7 +145,8 @@ func (s TaskStep) Describe() (info StepInfo, route rest.Route, err error) {
 			info.Action = "in-place"
 		}
 	}
-	if is(s.Database != nil, "database", createServiceRoute.Spec) {
+	inProject := s.Database != nil && s.Database.InProject != ""
+	if is(inProject, "database", createProjectServiceRoute.Spec) || is(s.Database != nil, "database", createServiceRoute.Spec) {
 		if info.App, info.Name = s.Database.Name, string(s.Database.From); info.Name != "" {
 			info.Action = CopyRestore
 		}

@@ -20,6 +20,9 @@ type UpdateService interface {
 	CheckImage(ctx context.Context, app cluster.AppName) (*ImageStatus, error)
 	// SetUpdatePolicy changes the settings that are not empty. It returns KindConflict if the policy does not suit the app.
 	SetUpdatePolicy(ctx context.Context, app cluster.AppName, in cluster.UpdateSettings) (*ImageStatus, error)
+	// StartUpdate begins the update to ImageStatus.Available now, whatever the policy, and does not wait for it. It returns
+	// KindConflict if there is none, or if the app cannot be updated.
+	StartUpdate(ctx context.Context, app cluster.AppName) (*ImageStatus, error)
 }
 
 // ImageStatus compares an app's image with the latest result from its registry.
@@ -100,6 +103,8 @@ var (
 		"Ask the registry for newer images", rest.OnApp(cluster.RoleDeveloper)).WithTimeout(time.Minute)
 	setUpdatePolicyRoute = rest.Declare[appBody[cluster.UpdateSettings], *ImageStatus]("PATCH /v1/apps/{app}/updates",
 		"set-update-policy", "Set an app's update policy or maintenance window", rest.OnApp(cluster.RoleDeveloper))
+	startUpdateRoute = rest.Declare[inApp, *ImageStatus]("POST /v1/apps/{app}/updates/start", "start-update",
+		"Back up an app's data, and deploy its available image", rest.OnApp(cluster.RoleDeveloper))
 )
 
 func addUpdateRoutes(t *rest.Table, s UpdateService) {
@@ -107,6 +112,7 @@ func addUpdateRoutes(t *rest.Table, s UpdateService) {
 	rest.Handle(t, showImageStatusRoute, s.ImageStatus)
 	rest.Handle(t, checkImageRoute, s.CheckImage)
 	rest.Handle(t, setUpdatePolicyRoute, s.SetUpdatePolicy)
+	rest.Handle(t, startUpdateRoute, s.StartUpdate)
 }
 
 func (c *Client) ImageUpdates(ctx context.Context) ([]ImageStatus, error) {
@@ -123,4 +129,8 @@ func (c *Client) CheckImage(ctx context.Context, app cluster.AppName) (*ImageSta
 
 func (c *Client) SetUpdatePolicy(ctx context.Context, app cluster.AppName, in cluster.UpdateSettings) (*ImageStatus, error) {
 	return setUpdatePolicyRoute.Call(ctx, c.rest, appBody[cluster.UpdateSettings]{app, in})
+}
+
+func (c *Client) StartUpdate(ctx context.Context, app cluster.AppName) (*ImageStatus, error) {
+	return startUpdateRoute.Call(ctx, c.rest, inApp{app})
 }

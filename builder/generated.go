@@ -40,7 +40,7 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 	if err := j.fetchStageImages(ctx, text(kind)); err != nil {
 		return nil, err
 	}
-	j.step("Generated a Dockerfile (to view it: paas build --explain)")
+	j.step("Generated a Dockerfile (to view it: paas builds explain)")
 	rules := j.generatedRules(root, r)
 	began := time.Now()
 	t, err := j.generatedContext(ctx, root)

@@ -74,7 +74,7 @@ func (j *job) whyMissing(tree fs.FS, folder, name string) (cause string, fix clu
 	case path.Base(ignore) == ".paasignore":
 		return "which " + ignore + " excludes", cluster.Fix{Text: "remove it from that file"}
 	case j.req.Service != nil:
-		return "which is not in the build context", cluster.NewFix("create it, or check build.context and the plan's notes", "paas plan")
+		return "which is not in the build context", cluster.NewFix("create it, or check build.context and the plan's notes", "paas apply --dry-run")
 	case exists(name):
 		return "which is outside the app's directory " + folder,
 			update("build from the repository's root", ".", path.Join(folder, j.found.Dockerfile))

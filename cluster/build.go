@@ -18,6 +18,8 @@ type Build struct {
 	FinishedAt time.Time  `json:"finished_at,omitzero"`
 	Failure    string     `json:"failure,omitempty"` // one line for users
 	Node       NodeID     `json:"node"`              // where its log lies
+	// Waited is the time that it has spent in the queue, in whole seconds. It is set when the build ends.
+	Waited time.Duration `json:"waited_ns,omitempty"`
 	// Cause is that of the error behind Failure.
 	Cause Cause `json:"cause,omitempty"`
 	// Resolved is set once the change that failed to build is no longer wanted.
@@ -36,6 +38,14 @@ type Build struct {
 	// Deployment tells its client which rollout to follow.
 	Request    *BuildRequest `json:"-" cbor:"request,omitempty"`
 	Deployment DeploymentID  `json:"deployment,omitempty"`
+}
+
+// Duration returns how long b has run. Once it has ended, that excludes its wait for a node.
+func (b *Build) Duration(now time.Time) time.Duration {
+	if b.FinishedAt.IsZero() {
+		return now.Sub(b.CreatedAt)
+	}
+	return max(0, b.FinishedAt.Sub(b.CreatedAt)-b.Waited)
 }
 
 // Settled reports whether b has ended, and no leader will run it again.

@@ -14,11 +14,24 @@ const maxSettingBytes = 2000
 // BuildSettings configure the builds of an app without a change to its source. The same key in paas.toml takes precedence.
 // Empty fields are detected.
 type BuildSettings struct {
-	// StartCommand is the command line of the web process. It belongs to the build, which needs to know what must run.
+	// StartCommand is the command line of Process. It belongs to the build, which needs to know what must run.
 	StartCommand string `json:"start_command,omitempty"`
 	BuildCommand string `json:"build_command,omitempty"`
 	// Dockerfile is a path in the app's directory.
 	Dockerfile string `json:"dockerfile,omitempty"`
+	// Worker makes ProcessWorker the only process type, which gets the start command. It needs LevelProjectServices.
+	Worker bool `json:"worker,omitempty"`
+}
+
+// ProcessWorker is the process type of an app whose settings make it a worker.
+const ProcessWorker ProcessType = "worker"
+
+// Process returns the process type to which the start command belongs.
+func (b BuildSettings) Process() ProcessType {
+	if b.Worker {
+		return ProcessWorker
+	}
+	return ProcessWeb
 }
 
 // Validate reports the first field that is not valid. It does not quote commands, which may contain secrets.

@@ -8,6 +8,8 @@ type EventArgs struct {
 	Reason  string      `json:"reason,omitempty" doc:"Why a commit was not deployed, or how a one-off job ended"`
 	Result  RunStatus   `json:"result,omitempty" doc:"The result of a one-off job"`
 	Fix     *Fix        `json:"fix,omitempty" doc:"The command with which the text ends"`
+	// Temporary is set if the app was a review app, a test app or a copy for a rehearsal.
+	Temporary bool `json:"temporary,omitempty"`
 }
 
 // Arguments returns e.Args. For an event from before LevelCauses, it reads them from the sentence of that time, which

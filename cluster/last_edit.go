@@ -9,7 +9,8 @@ import (
 
 // routineActions begin the actions of events that change nothing that a restore needs.
 var routineActions = []string{"alert.fires", "alert.ended", "autoscale.changed", "backup.created", "backup.failed",
-	"backup.forked", "backup.gap", "backup.rehearsed", "backup.revealed", "build.", "config.revealed", "disk.", "exec.",
+	"backup.forked", "backup.gap", "backup.rehearsed", "backup.revealed", "build.", "config.revealed", "data.cancelled", "data.queried", "data.read",
+	"disk.", "exec.",
 	"files.", "instance.", "node.down", "node.restarting", "node.up",
 	"port.", "run.", "service.revealed", "token.expired", "user.login",
 	"user.wrongcode"}

@@ -93,10 +93,13 @@ const (
 	LevelLiveMoves          = 6 // VolumeCopy.Volumes, and nodes that can copy a volume in two passes
 	LevelOffers             = 6 // Node.Offers and VolumeLocation
 	LevelOrigins            = 6 // the state records who has set each setting, and what it refers to
+	LevelProjectServices    = 6 // a database is created in a project, and an app can be a worker
+	LevelProjectTitles      = 6 // Project.Title
 	LevelPushChannels       = 6 // TargetTelegram, TargetNtfy and TargetHeartbeat
+	LevelRequestedUpdates   = 6 // users start image updates
 	LevelRunNumbers         = 6 // a one-off command keeps its number until its allocation is removed
 	LevelSizes              = 6 // small default reservations, measured memory, CPU limits and swap
-	LevelStoredFacts        = 6 // App.VolumeResets, DestroyedApp, State.LastEdit, and two fields of Deployment
+	LevelStoredFacts        = 6 // DestroyedApp, State.LastEdit, and further fields of App, Build, Deployment and Project
 	LevelTaskResults        = 6 // tasks have results, locks and uploads, and outlast a sign-out
 	LevelTickets            = 6 // a forwarded request commits only in the term of its store.Ticket
 )

@@ -61,7 +61,7 @@ func ValidateLinkedDatabases(names []string) error {
 		if !linkedDatabaseRE().MatchString(name) {
 			return Invalid("link", "database name %s is not valid", Quote(name)).
 				Because("a name must be at most 40 lowercase letters, digits and underscores, and start with a letter").
-				WithFix("for example", "paas link blog db --databases cache,queue,cable")
+				WithFix("for example", "paas links add blog db --databases cache,queue,cable")
 		}
 		if err := ValidateConfigKey(DatabaseVariable(name)); err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"paas/cluster/radix"
 )
@@ -19,6 +20,8 @@ const (
 	ProcessMain ProcessType = "main"
 	// MaxServices limits the services of a project, each of which may be linked to all others.
 	MaxServices = MaxLinks
+	// maxTitle limits the characters of Project.Title.
+	maxTitle = 63
 	// maxAliases limits ProjectMember.Aliases.
 	maxAliases = 20
 )
@@ -39,12 +42,24 @@ func (n ProjectName) Validate() error {
 	return nil
 }
 
+// ValidateProjectTitle returns an error unless title can be that of a Project.
+func ValidateProjectTitle(title string) error {
+	if title != "" && (ValidateLine("title", title) != nil || utf8.RuneCountInString(title) > maxTitle || strings.TrimSpace(title) != title) {
+		return Invalid("project", "display name %s is not valid", Quote(title)).
+			Because("it must be at most %d printable characters, without a space at either end", maxTitle)
+	}
+	return nil
+}
+
 // Project holds what the services of a project share. It exists from LevelDataOwners on, for as long as the project is
 // kept, or has a service, a volume or a backup.
 type Project struct {
 	// ID is "" below LevelOrigins.
 	ID   ProjectID   `json:"id,omitempty"`
 	Name ProjectName `json:"name"`
+	// Title is what the dashboard calls the project, or "". The name cannot change, because files, Git remotes and the names of
+	// apps and volumes derive from it.
+	Title string `json:"title,omitempty"`
 	// Secrets has the generated values by variable. They are not part of an app, because data that was initialized or
 	// encrypted with one outlives a failed deployment, and the app itself.
 	Secrets map[string]ProjectSecret `json:"secrets,omitempty"`
@@ -75,6 +90,8 @@ type Project struct {
 	// Config has the shared variables, sealed for Key. Revision is the Raft index of their last change.
 	Config   map[string]Secret `json:"config,omitempty"`
 	Revision uint64            `json:"revision,omitempty"`
+	// RevisedBy has last set or unset one, and is the author of the releases that pass them on. It needs LevelStoredFacts.
+	RevisedBy string `json:"revised_by,omitempty"`
 
 	// File is the Compose file that was applied last, as a sealed api.ProjectFile. It is empty if the file was local.
 	File Secret `json:"file,omitzero"`

@@ -148,7 +148,7 @@ const (
 	UpdateSkipped   UpdatePhase = "skipped" // it made no release, so the next window tries again
 )
 
-// ImageUpdate is one automatic deployment of a newer image.
+// ImageUpdate is one deployment of a newer image, after a backup.
 type ImageUpdate struct {
 	From      string      `json:"from"`
 	To        Base        `json:"to"`
@@ -160,6 +160,8 @@ type ImageUpdate struct {
 	Attempts int `json:"attempts,omitempty"`
 	// Reason explains why it failed or was skipped.
 	Reason string `json:"reason,omitempty"`
+	// RequestedBy is the user who has started it, or "". It does not depend on the policy then.
+	RequestedBy string `json:"requested_by,omitempty"`
 }
 
 // Active reports whether the update is in progress. u may be nil.

@@ -124,9 +124,9 @@ func (v *Volume) Operation() string {
 // CancelAdvice returns the command that rolls back the copy into v. v.Copy must be set.
 func (v *Volume) CancelAdvice() string {
 	if v.Copy.Kind == CopyService {
-		return fmt.Sprintf("paas databases destroy %s --confirm %[1]s", v.App)
+		return fmt.Sprintf("paas databases destroy %s --yes", v.App)
 	}
-	return fmt.Sprintf("paas volumes destroy %s -a %s --confirm %[1]s", v.Name, v.App)
+	return fmt.Sprintf("paas volumes destroy %s -a %s --yes", v.Name, v.App)
 }
 
 func (v *Volume) rolledBack() *Error {

@@ -57,7 +57,7 @@ func Plan(ctx context.Context, c Planner, file *compose.Result) (plan *api.Proje
 	if plan.ParentRoles && !file.NamesProject() {
 		plan.Verdict, plan.Refusals = nil, append(plan.Refusals, api.PlanNote{Key: "name",
 			Text: fmt.Sprintf("%s is an environment of project %s, whose users could read all that this file sets", plan.Project, plan.Parent)}.
-			WithFix("give this project another name, or select the environment", "paas plan -p %s", plan.Project))
+			WithFix("give this project another name, or select the environment", "paas apply --dry-run -p %s", plan.Project))
 	}
 	plan.Notes, plan.Refusals = slices.Concat(file.Notes, plan.Notes), slices.Concat(file.Refusals, plan.Refusals)
 	for _, notes := range [][]api.PlanNote{plan.Notes, plan.Refusals} {

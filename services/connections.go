@@ -173,7 +173,7 @@ func (d Demand) Remedies() cluster.Fixes {
 	switch {
 	case d.largest == "" || d.poolIsFull():
 	case d.hasPool:
-		all = append(all, cluster.NewFix("use its connection pool", "paas link %s %s --pool", d.largest, d.Database))
+		all = append(all, cluster.NewFix("use its connection pool", "paas links add %s %s --pool", d.largest, d.Database))
 	default:
 		all = append(all, cluster.NewFix("add a connection pool", "paas help pgbouncer"))
 	}

@@ -25,6 +25,12 @@ const (
 	Measure Script = "measure" // prints lines "NAME VALUE" for the metrics paas_service_NAME
 	Queries Script = "queries" // prints the slowest queries, for display
 
+	// ReadOnly runs the statement of query.Input with the rights of apps, but so that it cannot write. It prints the result
+	// for query.Dialect.Parse. Its arguments are the database, the mark, and the limits for rows, bytes and seconds.
+	ReadOnly Script = "read_only_query"
+	// Inspect is like ReadOnly for a statement of paas, which runs as the superuser. It ignores the database.
+	Inspect Script = "inspect_server"
+
 	// Backup prints a full backup. In a recipe with Log, its result is the earliest time to which it can be restored,
 	// in Unix milliseconds. If $1 is "parts", it may split a large file into parts, which older versions cannot restore.
 	Backup Script = "backup"

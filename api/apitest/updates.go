@@ -32,6 +32,15 @@ func (f *Fake) SetUpdatePolicy(ctx context.Context, app cluster.AppName, in clus
 	return s, err
 }
 
+func (f *Fake) StartUpdate(ctx context.Context, app cluster.AppName) (*api.ImageStatus, error) {
+	d, err := f.read(ctx, "StartUpdate", app)
+	s := d.imageOf(app)
+	if s.Available != nil {
+		s.Last = &cluster.ImageUpdate{From: s.Image, To: *s.Available, Phase: cluster.UpdateBackingUp, RequestedBy: "maria"}
+	}
+	return s, err
+}
+
 // imageOf returns a copy of an app's entry in Images, or that of an app that is built from source.
 func (d Data) imageOf(app cluster.AppName) *api.ImageStatus {
 	if i := slices.IndexFunc(d.Images, func(s api.ImageStatus) bool { return s.App == app }); i >= 0 {

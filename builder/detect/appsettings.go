@@ -30,20 +30,41 @@ func (s Settings) With(app cluster.BuildSettings) (_ Settings, warnings []string
 	} else if app.BuildCommand != "" && b.Command != app.BuildCommand {
 		overridden("build command")
 	}
-	switch own := s.Manifest.Processes[cluster.ProcessWeb].Command; {
+	if app.Worker {
+		s = s.asWorker()
+	}
+	switch own := s.Manifest.Processes[s.mainType()].Command; {
 	case app.StartCommand == "":
 	case own == "":
 		s.procfile = cluster.CloneConfig(s.procfile)
-		s.procfile[cluster.ProcessWeb], s.ownStart = app.StartCommand, true
+		s.procfile[s.mainType()], s.ownStart = app.StartCommand, true
 	case own != app.StartCommand:
 		overridden("start command")
 	}
 	return s, warnings
 }
 
-// WebCommand returns the command line of the web process, or "" if the settings have none.
+// asWorker drops all process types but the worker, which gets the command of the web process if it has none. Another app of
+// the same source runs its migrations and its jobs. Without any command line, the worker runs that of the image.
+func (s Settings) asWorker() Settings {
+	own := s.Manifest.Processes[cluster.ProcessWorker]
+	line := cmp.Or(own.Command, s.procfile[cluster.ProcessWorker], s.WebCommand())
+	s.worker, s.procfile, s.Manifest.Processes = true, map[cluster.ProcessType]string{}, nil
+	if line != "" {
+		s.Manifest.Processes = cluster.CloneConfig(s.Manifest.Processes)
+		s.procfile[cluster.ProcessWorker], s.Manifest.Processes[cluster.ProcessWorker] = line, own
+	}
+	return s
+}
+
+// mainType returns the process type that gets the start command of the app's settings.
+func (s Settings) mainType() cluster.ProcessType {
+	return cluster.BuildSettings{Worker: s.worker}.Process()
+}
+
+// WebCommand returns the command line of the web process or of a worker app, or "" if the settings have none.
 func (s Settings) WebCommand() string {
-	return cmp.Or(s.Manifest.Processes[cluster.ProcessWeb].Command, s.procfile[cluster.ProcessWeb])
+	return cmp.Or(s.Manifest.Processes[s.mainType()].Command, s.procfile[s.mainType()])
 }
 
 // AppFolders returns the directories of a tree that seem to hold an app.

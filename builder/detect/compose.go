@@ -21,6 +21,6 @@ func composeError(fsys fs.FS) error {
 	}
 	return Failed("compose", "cannot deploy %s as one app", names[i]).Because("each Compose service is a separate app in paas").
 		WithFixes(cluster.Fix{Text: "push it to a project instead: git remote remove paas && paas projects create NAME"},
-			cluster.NewFix("or, in the file's directory, see what it would create", "paas plan"),
+			cluster.NewFix("or, in the file's directory, see what it would create", "paas apply --dry-run"),
 			cluster.NewFix("then deploy all services", "paas apply"))
 }

@@ -39,7 +39,7 @@ func (s Settings) DockerfileAdvice(fsys fs.FS, found Detection) (warnings []stri
 		warnings = append(warnings, found.Dockerfile+" copies no file of the app, so it may be only for development"+generated)
 	}
 	last := lastInstructions(text, s.Manifest.Build.Target)
-	if s.WebCommand() != "" && s.CommandOrigin(cluster.ProcessWeb) == ProcFile && last["cmd"] != nil {
+	if s.WebCommand() != "" && s.CommandOrigin(s.mainType()) == ProcFile && last["cmd"] != nil {
 		warnings = append(warnings, "the web command of the Procfile replaces the Dockerfile's CMD; to run CMD, remove the Procfile"+generated)
 	}
 	if from := last["from"]; from != nil && languageImageRE().MatchString(from.Original) && last["cmd"] == nil && last["entrypoint"] == nil && !s.DefinesWeb() {

@@ -103,7 +103,7 @@ func (s *Settings) dropCommands(reason string) {
 func (s *Settings) adoptProcesses(docker bool) {
 	p, before := &s.Platform, len(s.procfile)
 	own := func(t cluster.ProcessType) bool {
-		return s.Manifest.Processes[t].Command != "" || t == cluster.ProcessWeb && s.ownStart
+		return s.Manifest.Processes[t].Command != "" || t == s.mainType() && s.ownStart
 	}
 	if docker && p.Runtime == platform.Docker {
 		maps.DeleteFunc(s.procfile, func(t cluster.ProcessType, _ string) bool {
@@ -121,7 +121,7 @@ func (s *Settings) adoptProcesses(docker bool) {
 		case t.Validate() != nil || len(line) > schema.MaxCommandBytes || strings.ContainsRune(line, 0):
 			p.Warn("%s: the process %s is not valid", p.Files[0], plain.Quote(string(t)))
 			fallthrough
-		case own(t):
+		case own(t), s.worker && t != cluster.ProcessWorker:
 			delete(p.Commands, t)
 		default:
 			s.procfile[t] = line
@@ -139,7 +139,7 @@ func (s Settings) CommandOrigin(t cluster.ProcessType) string {
 		return s.implied.Origin
 	case s.Platform.Commands[t] != "":
 		return strings.Join(s.Platform.Files, ", ")
-	case t == cluster.ProcessWeb && s.ownStart:
+	case t == s.mainType() && s.ownStart:
 		return AppSettings
 	}
 	return ProcFile

@@ -62,6 +62,9 @@ func (s Settings) Processes(method Method, img ImageFacts) (map[cluster.ProcessT
 // command, unless a Procfile names other services: that is how an app says that it
 // is a worker.
 func (s Settings) types(img ImageFacts) []cluster.ProcessType {
+	if s.worker && len(s.procfile)+len(img.Command)+len(img.Entrypoint) > 0 {
+		return []cluster.ProcessType{cluster.ProcessWorker}
+	}
 	types := map[cluster.ProcessType]bool{}
 	for t := range s.procfile {
 		types[t] = true
@@ -136,14 +139,15 @@ func (s Settings) command(p *cluster.Process, t cluster.ProcessType, method Meth
 	if line == "" {
 		line = s.procfile[t]
 	}
-	if line == "" && t == cluster.ProcessWeb && method == MethodBuildpacks {
+	main := t == s.mainType()
+	if line == "" && main && method == MethodBuildpacks {
 		if p.Command = img.Command; p.Command == nil { // it is a link to the launcher, so it replaces the entrypoint
 			return NoStartCommand("processes").Because("the buildpacks defined no web or default process").
 				WithHint(`add a Procfile with a line such as "web: ./server"`)
 		}
 	}
 	if line == "" {
-		if t != cluster.ProcessWeb || len(img.Command)+len(img.Entrypoint) == 0 {
+		if !main || len(img.Command)+len(img.Entrypoint) == 0 {
 			return FailedAt(ManifestFile, set.line, "process %q has no command", string(t)).
 				WithHint(`add command = "…" to it, or a line "` + string(t) + `: …" to the Procfile`)
 		}
@@ -257,7 +261,10 @@ func (s Settings) Declared() map[cluster.ProcessType]cluster.ManualSettings {
 
 // Formation returns app.json's quantities.
 func (s Settings) Formation() map[cluster.ProcessType]int {
-	if s.AppJSON == nil {
+	switch {
+	case s.worker:
+		return map[cluster.ProcessType]int{cluster.ProcessWorker: 1}
+	case s.AppJSON == nil:
 		return nil
 	}
 	return s.AppJSON.Formation

@@ -60,6 +60,7 @@ type Settings struct {
 	implied      Implied
 	splitRelease bool // the platform's release command has steps of its build command
 	ownStart     bool // the app's settings have the web command
+	worker       bool // they make the app a worker
 	keepsWeb     bool // the other processes are a platform's, which has a web process too
 }
 

@@ -13,12 +13,15 @@ import (
 
 // Result has the fields of api.Inspection.
 type Result struct {
-	Method    string
-	Start     string
-	Problem   *cluster.Error
-	Folders   []string
-	Databases []string
-	Variables map[string]string
+	Method     string
+	Start      string
+	Problem    *cluster.Error
+	Folders    []string
+	Databases  []string
+	Variables  map[string]string
+	Compose    string
+	Services   []string
+	HasCompose bool
 }
 
 // Directory inspects the app in a folder of the tree at dir.
@@ -37,6 +40,11 @@ func Tree(tree fs.FS, folder string, own cluster.BuildSettings) (*Result, error)
 	err := r.fill(tree, folder, own)
 	if e, ok := errors.AsType[*cluster.Error](err); ok {
 		r.Problem, r.Folders, err = e, detect.AppFolders(tree), nil
+	}
+	r.HasCompose = hasCompose(tree)
+	// A file that builds nothing usually has only the databases for development.
+	if file, services, builds := composeServices(tree); folder == "" && (builds || r.Problem != nil) {
+		r.Compose, r.Services = file, services
 	}
 	return r, err
 }

@@ -54,7 +54,7 @@ func (p *Plan) creationCommands(app App) (commands []string) {
 	}
 	for _, kind := range declared.Databases {
 		if db := fmt.Sprintf("%s-%s", strings.TrimRight(fmt.Sprintf("%.20s", app.Name), "-"), kind); !app.Linked {
-			commands = append(commands, fmt.Sprintf("paas databases create %s %s && paas link %s %[2]s", kind, db, app.Name))
+			commands = append(commands, fmt.Sprintf("paas databases create %s %s && paas links add %s %[2]s", kind, db, app.Name))
 		}
 	}
 	for i, at := range declared.Volumes {

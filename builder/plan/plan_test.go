@@ -94,7 +94,7 @@ func TestTheFilesOfOtherPlatformsApply(t *testing.T) {
 		"a compiled language":  {goApp.with("railway.toml", "deploy.startCommand = './out'"), "web=[]|its commands are ignored"},
 		"Render's build script": {django.with("render.yaml", "{databases: [{}], services: [{type: web, buildCommand: ./build.sh}]}",
 			"build.sh", "#!/bin/sh\nset -e\npip install -r requirements.txt\nuv run make css # why\npython manage.py migrate\n"),
-			"RUN sh -c 'make css'|release=[python manage.py migrate]|paas link app app-postgres|!no command runs them"},
+			"RUN sh -c 'make css'|release=[python manage.py migrate]|paas links add app app-postgres|!no command runs them"},
 		"a worker next to the start script": {nodeApp.with("render.yaml",
 			"services: [{type: web, buildCommand: yarn, startCommand: yarn start}, {type: worker, startCommand: node w.js}]"),
 			`CMD ["node", "a.js"]|web=[]|worker=[node w.js]|!sh -c`},

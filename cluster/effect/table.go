@@ -21,7 +21,7 @@ const (
 // A Rule is the row of one kind in the table. All columns that apply to a proposal must allow it.
 type Rule struct {
 	// SideEffect applies to a user's deployment, apply, promotion or rollback. A command that names the setting, such as
-	// "paas link", is its own confirmation.
+	// "paas links add", is its own confirmation.
 	SideEffect Verdict
 	// Unattended applies to commits and image updates, Agent to agent tokens, and Protected to everyone in a protected
 	// project.

@@ -67,6 +67,7 @@ const (
 	ServiceFailover         = "paas_service_failover_timestamp_seconds"
 	ServicePaused           = "paas_service_failover_paused"
 	VolumeMissing           = "paas_volume_missing"
+	VolumeSize              = "paas_volume_size_bytes"
 	VolumeReset             = "paas_volume_reset_timestamp_seconds"
 	VolumeUnwritable        = "paas_volume_unwritable"
 	ArchiveGap              = "paas_volume_backup_gap"
@@ -77,6 +78,7 @@ const (
 	AppInstances         = "paas_app_instances"
 	AppInstancesWanted   = "paas_app_instances_wanted"
 	AppRelease           = "paas_app_release"
+	AppDisk              = "paas_app_disk_bytes"
 	AppRelapse           = "paas_app_relapse_timestamp_seconds"
 	AppWorse             = "paas_app_canary_failure_timestamp_seconds"
 	AppDeployFailed      = "paas_app_deploy_failed"
@@ -177,6 +179,7 @@ var metrics = []Metric{
 	{ServiceFailover, "gauge", "Unix time of a database's last unplanned failover"},
 	{ServicePaused, "gauge", "1 while a database's automatic failover is paused, else 0"},
 	{VolumeReset, "gauge", "time at which a recovery or a disk snapshot last reset a volume to older data"},
+	{VolumeSize, "gauge", "Size of a volume's files, in bytes; measured hourly"},
 	{VolumeMissing, "gauge", "1 if a volume that had data is missing or empty on its node, else 0"},
 	{VolumeUnwritable, "gauge", "1 if a volume's disk is not writable, else 0, by reason: hung, full or failing"},
 	{ArchiveGap, "gauge", "1 if point-in-time recovery has a recent gap, else 0"},
@@ -186,6 +189,7 @@ var metrics = []Metric{
 
 	{AppInstances, "gauge", "Number of replicas, by state"},
 	{AppInstancesWanted, "gauge", "Desired number of replicas"},
+	{AppDisk, "gauge", "Volumes, images, logs and backups of an app, in bytes, by node; measured hourly"},
 	{AppRelease, "gauge", "Version of the current release"},
 	{AppRelapse, "gauge", "Unix time at which the latest release crashed after going live and was rolled back"},
 	{AppWorse, "gauge", "Unix time at which the latest release failed as a canary"},
@@ -199,7 +203,7 @@ var metrics = []Metric{
 	{JobLate, "gauge", "Time since a job was due without a run starting, in seconds"},
 	{JobDuration, "gauge", "Duration of the latest run of a job, in seconds"},
 	{Events, "counter", "Events, by action, such as deployment.failed, build.succeeded or scale.changed"},
-	{BuildTime, "gauge", "Duration of the latest build, in seconds"},
+	{BuildTime, "gauge", "Duration of the latest build without its wait in the queue, in seconds"},
 	{DeploymentTime, "gauge", "Duration of the latest deployment from the creation of its release, in seconds"},
 	{CertificateExpiry, "gauge", "Unix time at which a certificate expires"},
 	{CertificateInternal, "gauge", "1 if a public domain is served with a certificate of the internal CA"},

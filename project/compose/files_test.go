@@ -36,7 +36,7 @@ func writeTree(t *testing.T, project files) (top string) {
 // neededPaths loads a project, and returns the paths that its refusal tells the user to allow.
 func neededPaths(t *testing.T, o Options) (*Result, []string) {
 	t.Helper()
-	o.Lookup, o.CommandLine = func(string) (string, bool) { return "", false }, "paas plan"
+	o.Lookup, o.CommandLine = func(string) (string, bool) { return "", false }, "paas apply --dry-run"
 	r, err := Load(t.Context(), o)
 	var hint, shown string
 	if e, ours := errors.AsType[*cluster.Error](err); ours {
@@ -48,7 +48,7 @@ func neededPaths(t *testing.T, o Options) (*Result, []string) {
 	} else {
 		hint, shown = r.Refusals[0].Hint, render(r)
 	}
-	paths, ok := strings.CutPrefix(hint, allowHint+"paas plan --allow-read ")
+	paths, ok := strings.CutPrefix(hint, allowHint+"paas apply --dry-run --allow-read ")
 	if !ok || strings.Contains(shown, "MARK") {
 		t.Fatalf("hint %q for:\n%s", hint, shown)
 	}

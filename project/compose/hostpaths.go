@@ -49,7 +49,7 @@ func (s *service) mountHostPath(key string, v types.ServiceVolumeConfig) {
 	const refusal = "the path %s needs access to the host"
 	switch source := path.Clean(v.Source); {
 	case isSystemPath(source):
-		s.refuseWithFixes(key, offer("use a named volume for data, or leave the service out", "paas plan --skip %s", s.name), refusal, v.Source)
+		s.refuseWithFixes(key, offer("use a named volume for data, or leave the service out", "paas apply --dry-run --skip %s", s.name), refusal, v.Source)
 	case looksLikeFile(source) || looksLikeFile(v.Target):
 		s.refuse(key, "copy the file into the project, and mount it by its relative path", refusal, v.Source)
 	case s.offered(source):

@@ -97,7 +97,7 @@ func (s *service) reviewKey(key string, value any) {
 		s.differs(key, "did you mean x-paas?", "unknown key")
 	case strings.HasPrefix(key, "x-") || strings.Contains(key, ".x-"), value == nil, value == false, text == "[]":
 	case among(hostKeys, key), among(namespaceKeys, key) && !among("private shareable none", text):
-		s.refuseWithFixes(key, offer("remove it, or leave the service out", "paas plan --skip %s", s.name), "it needs access to the host")
+		s.refuseWithFixes(key, offer("remove it, or leave the service out", "paas apply --dry-run --skip %s", s.name), "it needs access to the host")
 	case unsupported:
 		s.refuse(key, hint, "it is not supported")
 	case among(nestedKeys, key):

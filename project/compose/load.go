@@ -368,7 +368,7 @@ func (l *loader) selectServices(keys map[string]map[string]any) error {
 		}
 		_, disabled := l.model.DisabledServices[name]
 		if _, job := l.model.DisabledJobs[name]; (disabled || job) && !slices.Contains(l.Skip, name) {
-			s.noteWithFixes("profiles", offer("to include it", "paas plan --profile NAME"), "skipped, because its profile is not active")
+			s.noteWithFixes("profiles", offer("to include it", "paas apply --dry-run --profile NAME"), "skipped, because its profile is not active")
 			l.Project.Skipped = append(l.Project.Skipped, name)
 		}
 		s.skipped = slices.Contains(l.Project.Skipped, name)

@@ -214,7 +214,7 @@ func (s *service) mountPath(key string, v types.ServiceVolumeConfig) {
 		s.note(key, "", "the mount of %s is ignored, because each container has that device", v.Source)
 		return
 	case strings.HasSuffix(v.Source, ".sock"):
-		s.refuseWithFixes(key, offer("leave the service out", "paas plan --skip %s", s.name), "the socket %s needs access to the host", v.Source)
+		s.refuseWithFixes(key, offer("leave the service out", "paas apply --dry-run --skip %s", s.name), "the socket %s needs access to the host", v.Source)
 		return
 	case !s.inProject(v.Source):
 		s.mountHostPath(key, v)

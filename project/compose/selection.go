@@ -47,7 +47,7 @@ func (l *loader) findFiles() (paths []string, err error) {
 			WithHint("commit one in the repository's root, or name another as COMPOSE_FILE in .env")
 	case err == nil && paths == nil:
 		return nil, cluster.NotFound("compose", "no Compose file found").Because("%s has no compose.yaml or docker-compose.yml", l.Dir).
-			WithFixes(cluster.NewFix("name one", "paas plan -f FILE"), cluster.NewFix("or start from a template", "paas templates"))
+			WithFixes(cluster.NewFix("name one", "paas apply --dry-run -f FILE"), cluster.NewFix("or start from a template", "paas templates"))
 	case slices.Equal(paths, usual):
 	case usual != nil && l.isLegacyFile(usual):
 		source.Text = "ignored, because " + legacyReason
@@ -73,7 +73,7 @@ func (l *loader) firstFile(names []string) []string {
 }
 
 func (l *loader) planCommand(paths []string) string {
-	command := "paas plan"
+	command := "paas apply --dry-run"
 	for _, path := range paths {
 		command += " -f " + format.ShellQuote(l.shown(path))
 	}
@@ -100,7 +100,7 @@ func (l *loader) listedFiles() (paths []string, err error) {
 	}
 	if i := slices.IndexFunc(paths, func(path string) bool { return !l.isFile(path) }); i >= 0 {
 		return paths, cluster.NotFound("compose", "file %s not found", l.shown(paths[i])).Because("COMPOSE_FILE names it").
-			WithFix("correct that variable, or name the files", "paas plan -f FILE")
+			WithFix("correct that variable, or name the files", "paas apply --dry-run -f FILE")
 	}
 	if paths != nil {
 		_, _, err = probe.admit(filepath.Dir(paths[0]))
@@ -146,7 +146,7 @@ func (l *loader) activeProfiles() []string {
 	}
 	if !l.follows(cluster.ComposeFileSelection) {
 		l.Notes = append(l.Notes, api.PlanNote{Key: "COMPOSE_PROFILES", Text: "ignored, because " + legacyReason}.
-			WithFix("to include a profile", "paas plan --profile NAME"))
+			WithFix("to include a profile", "paas apply --dry-run --profile NAME"))
 		return nil
 	}
 	return listed
@@ -164,7 +164,7 @@ func (l *loader) reviewSettings() {
 	}
 	for _, name := range []string{"COMPOSE_ENV_FILES", "COMPOSE_DISABLE_ENV_FILE"} {
 		if value, _ := l.Lookup(name); value != "" && !among("0 false", value) && len(l.EnvFiles) == 0 {
-			*list = append(*list, api.PlanNote{Key: name, Text: "it is not supported"}.WithFix("name the files", "paas plan --env-file FILE"))
+			*list = append(*list, api.PlanNote{Key: name, Text: "it is not supported"}.WithFix("name the files", "paas apply --dry-run --env-file FILE"))
 		}
 	}
 }

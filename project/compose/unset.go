@@ -88,7 +88,7 @@ func (l *loader) option(before, action, flag string) cluster.Fix {
 	if l.isolated && l.CommandLine == "" {
 		return cluster.Fix{Text: before + "go back and choose to " + action}
 	}
-	return cluster.NewFix(before+action, "%s %s", cmp.Or(l.CommandLine, "paas plan"), flag)
+	return cluster.NewFix(before+action, "%s %s", cmp.Or(l.CommandLine, "paas apply --dry-run"), flag)
 }
 
 // releasedUnsetRE matches the refusal of a released server, which does not send PlanNote.Unset.

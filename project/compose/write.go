@@ -17,7 +17,7 @@ import (
 )
 
 const header = `# Each ${VARIABLE} stands for a value that was not exported. While it is unset, the app keeps its current value.
-# Compare this file with the cluster: paas plan
+# Compare this file with the cluster: paas apply --dry-run
 `
 
 // mapping is a YAML mapping that keeps its order and omits zero values.

@@ -168,7 +168,7 @@ func (s *appService) info(st *cluster.State, app *cluster.App, errorShare float6
 		}
 	}
 	if p := st.ProjectOf(app); p != nil && app.Project != nil {
-		in.Outdated = p.Outdated(app)
+		in.Outdated, in.ProjectTitle, in.InReviewEnvironment = p.Outdated(app), p.Title, p.Review != nil
 	}
 	if in.Build != nil {
 		in.Build = new(s.builds.Describe(in.Build))
@@ -177,6 +177,9 @@ func (s *appService) info(st *cluster.State, app *cluster.App, errorShare float6
 		in.BrokenBy = x.Release
 	}
 	in.ErrorShare, in.Detection = errorShare, releaseplan.Detection(st, app)
+	if in.Release != nil && in.Release.Origin != nil {
+		in.Method = in.Release.Origin.Method
+	}
 	in.ServerStatus = in.Status()
 	return in
 }

@@ -43,5 +43,5 @@ func (s *appService) noRuns(ctx context.Context, name cluster.AppName, busy *clu
 		names = append(names, r.Instance)
 	}
 	return busy.Because("one-off jobs are running: %s", strings.Join(names, ", ")).
-		WithFix("wait for them, or stop them", "paas runs stop %s -a %s", names[0], name)
+		WithFix("wait for them, or stop them", "paas jobs cancel %s -a %s", names[0], name)
 }

@@ -58,6 +58,34 @@ func (s *userService) CreateVisit(ctx context.Context, in api.CreateVisit) (*api
 	return &api.Visit{URL: origin + rt.Path + visit.CallbackPath + "?code=" + code}, nil
 }
 
+func (s *userService) Sites(ctx context.Context) ([]api.Site, error) {
+	st, err := s.ReadState(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := []api.Site{}
+	session, err := st.Token(rest.ActorFrom(ctx).Token)
+	if err != nil { // the caller is no browser
+		return all, nil
+	}
+	for app := range st.Apps() {
+		if st.Temporary(app) || !st.MayVisit(session, app) {
+			continue
+		}
+		if routes := st.RoutesOf(app.Name, nil); routes != nil {
+			if i := slices.IndexFunc(routes.Routes, isSite); i >= 0 {
+				all = append(all, api.Site{App: app.Name, URL: s.WebPorts().URL(routes.Routes[i].Host) + routes.Routes[i].Path})
+			}
+		}
+	}
+	return all, nil
+}
+
+// isSite reports whether a browser can be sent to a route in order to sign in.
+func isSite(rt cluster.Route) bool {
+	return rt.Traffic.RequiresSignIn() && rt.Redirect == "" && rt.RedirectURL == "" && !strings.HasPrefix(string(rt.Host), "*")
+}
+
 // signInRoute returns the app's route for a URL, or nil if it has none that requires sign-in.
 func signInRoute(st *cluster.State, app cluster.AppName, page *url.URL) (best *cluster.Route) {
 	routes, host := st.RoutesOf(app, nil), cluster.Hostname(page.Hostname())

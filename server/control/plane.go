@@ -154,11 +154,11 @@ func CleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
 }
 
 // AppURL returns an app's URL. For a database, it returns the private host:port without a scheme, and for a private
-// service of a project or a child without a route its private host name.
+// service of a project, a worker or a child without a route its private host name.
 func (p *Plane) AppURL(st *cluster.State, app cluster.AppName) string {
 	if a, err := st.App(app); err == nil && a.Service != nil {
 		return fmt.Sprintf("%s:%d", app.PrivateHost(), a.Service.Port)
-	} else if err == nil && st.PrivateChild(a) {
+	} else if err == nil && (st.PrivateChild(a) || a.OwnBuildSettings().Worker && (a.Current == 0 || !st.ServesWeb(a))) {
 		return string(app.PrivateHost())
 	} else if err == nil && (a.Project != nil || a.IsReview()) {
 		target := a.Current

@@ -63,7 +63,8 @@ func (s *Session) build(ctx context.Context, job buildpool.Job, tests Tests) (_ 
 	ctx, stop := s.stoppable(ctx)
 	defer stop()
 
-	began := time.Now()
+	began, waited := time.Now(), time.Duration(0)
+	job.Waited = func(d time.Duration) { waited += d }
 	result, err := s.buildLogged(ctx, job, tests)
 	if job.HandedOver != nil && job.HandedOver() { // the record belongs to the next leader, even after a success
 		return nil, cmp.Or[error](err, control.ErrNotLeading)
@@ -73,7 +74,7 @@ func (s *Session) build(ctx context.Context, job buildpool.Job, tests Tests) (_ 
 	} else if result = nil; req.Image != "" { // the record names the image, so that it can be deployed again
 		result = &builder.Result{Method: string(detect.MethodImage), Reason: req.Image}
 	}
-	if ferr := d.finishBuild(ctx, job.ID, result, err); ferr != nil && err == nil {
+	if ferr := d.finishBuild(ctx, job.ID, result, waited, err); ferr != nil && err == nil {
 		err = ferr
 	}
 	if e, ok := errors.AsType[*cluster.Error](err); ok && e.Cause == cluster.CauseNoStartCommand {
@@ -111,7 +112,7 @@ func (s *Session) Reuse(ctx context.Context, made *builder.Result) error {
 		defer log.Close()
 		_, _ = fmt.Fprintln(log, "----->", made.Reason) // a log never fails its build
 	}
-	return cmp.Or(err, s.d.finishBuild(ctx, job.ID, made, err))
+	return cmp.Or(err, s.d.finishBuild(ctx, job.ID, made, 0, err))
 }
 
 func recordPhases(r *control.Report, result *builder.Result, total time.Duration) {
@@ -175,8 +176,8 @@ func Cancelled(err error) bool {
 }
 
 // finishBuild records the end of a build, even if ctx has ended.
-func (d *Deployer) finishBuild(ctx context.Context, id cluster.BuildID, result *builder.Result, err error) error {
-	cmd := command.FinishBuild{ID: id, State: cluster.BuildSucceeded}
+func (d *Deployer) finishBuild(ctx context.Context, id cluster.BuildID, result *builder.Result, waited time.Duration, err error) error {
+	cmd := command.FinishBuild{ID: id, State: cluster.BuildSucceeded, Waited: waited.Truncate(time.Second)}
 	if result != nil {
 		cmd.Method, cmd.Reason, cmd.Image, cmd.Bases = result.Method, result.Reason, result.Image, result.Bases
 	}

@@ -128,7 +128,8 @@ func (vr *VolumeReports) Missing(st *cluster.State, v *cluster.Volume) bool {
 	if r == nil || r.Unknown || time.Since(filled) < reportDelay {
 		return false
 	}
-	if a := st.HolderOf(v); a != nil && a.Observed.State == cluster.AllocationHealthy && st.RefOf(v).Find(r.Held) < 0 {
+	if a := st.HolderOf(v); a != nil && st.RefOf(v).Find(r.Held) < 0 &&
+		(a.Observed.State == cluster.AllocationHealthy || a.Observed.State == cluster.AllocationStarting && a.Observed.ContainerID != "") {
 		return false // a container has the volume, so the report is from before its creation
 	}
 	return scheduler.Holdings{v.Node: r.Held}.Missing(st, v)

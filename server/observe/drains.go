@@ -247,6 +247,9 @@ func (s *drainService) AddDrain(ctx context.Context, in api.AddDrain) (*api.NewD
 	}
 	d := cluster.Drain{Name: in.Name, App: in.App, Sources: in.Sources, Address: t.Address(),
 		Inside: rest.ActorFrom(ctx).May(cluster.RoleOwner, "")}
+	if err := s.Guard(d.Inside).CheckLiteral(ctx, end.URL); err != nil {
+		return nil, cluster.Invalid("url", "the drain was not added").Because("%s", err).WithHint("use the public address of a log service")
+	}
 	if d.Name == "" {
 		d.Name = freeDrainName(st, end.Protocol, in.App)
 	}

@@ -50,7 +50,7 @@ func addTimes(r *metric.SampleSet, st *cluster.State, app cluster.AppName) {
 	var built, deployed, relapsed, worse time.Time
 	for b := range st.Builds(app) {
 		if b.FinishedAt.After(built) {
-			built, build = b.FinishedAt, b.FinishedAt.Sub(b.CreatedAt)
+			built, build = b.FinishedAt, b.Duration(b.FinishedAt)
 		}
 	}
 	for d := range st.Deployments(app) {

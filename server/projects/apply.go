@@ -58,7 +58,7 @@ func (m *Manager) applyService(ctx context.Context, r *control.Report, name clus
 	app := p.st.Members(in.Project)[s.Name]
 	if app == nil || app.Name != name || app.Service != nil || s.Database != nil {
 		return nil, cluster.Conflict("plan_stale", "app %s is not service %s of project %s", name, s.Name, in.Project).
-			WithFix("review the new plan", "paas plan")
+			WithFix("review the new plan", "paas apply --dry-run")
 	}
 	if err := command.CheckLatest(app, &in.IfRelease); err != nil {
 		return nil, err
@@ -146,7 +146,7 @@ func (p *pass) release(ctx context.Context, s *service, in api.ApplyService) (*a
 	switch {
 	case s.uploads() && in.Source == nil:
 		return nil, cluster.Conflict("plan_stale", "%s must be built, but the request has no source", name).
-			WithFix("review the new plan", "paas plan")
+			WithFix("review the new plan", "paas apply --dry-run")
 	case s.Archive != nil:
 		src.Upload = &pipeline.Upload{Content: in.Source, Image: u.SourceDigest}
 	case s.Build != nil:
@@ -174,7 +174,7 @@ func (p *pass) runOnce(ctx context.Context, s *service) error {
 	nodes := control.NewNodeWait(p.report)
 	checkNodes := func(st *cluster.State) {
 		for _, a := range st.ActiveRuns(name, t) {
-			nodes.Check(st, a.Node, cluster.NewFix("to cancel the run", "paas runs stop %s -a %s", a.Instance(), name))
+			nodes.Check(st, a.Node, cluster.NewFix("to cancel the run", "paas jobs cancel %s -a %s", a.Instance(), name))
 		}
 	}
 	err := p.Until(ctx, func(st *cluster.State) (bool, error) {

@@ -10,10 +10,20 @@ import (
 	"paas/builder/recipe"
 	"paas/cluster"
 	"paas/server/deploy/datarefs"
+	"paas/store/command"
 )
 
 // copies reports whether a service is yet to get the release of another app as its first.
 func (p *pass) copies(s *service) bool { return s.CopyOf != nil && p.current(s) == nil }
+
+// copyBuildSettings gives the new clone of an app the settings with which its original is built.
+func (p *pass) copyBuildSettings(s *service) error {
+	from := s.Original
+	if from == nil || !s.Added || p.current(s) != nil || from.BuildSettings == nil && from.Folder == "" {
+		return nil
+	}
+	return p.do(command.UpdateApp{By: p.by, Name: s.plan.App, Folder: &from.Folder, Build: from.BuildSettings})
+}
 
 // copyRelease makes an update release the image and the processes of ProjectService.CopyOf. Variables and files are those
 // of the request, and the defaults of the image's source.
@@ -37,7 +47,7 @@ func (p *pass) copyRelease(s *service, u *update) (err error) {
 		c.SetConfig[key] = value
 	}
 	u.changed = true
-	s.record(add, "image", "%s", cmp.Or(from.Prebuilt, fmt.Sprintf("that of %s %s", from.App, from.Version)))
+	s.record(add, "image", "%s", cmp.Or(from.Prebuilt, fmt.Sprintf("the same as %s %s", from.App, from.Version)))
 	if len(c.SetConfig) > 0 {
 		s.record(add, "env", "%s", joinKeys(c.SetConfig))
 	}

@@ -79,7 +79,7 @@ func (p *pass) followers(s *service, refs *datarefs.Resolver, have datarefs.Valu
 			case slices.Contains(inFile, key):
 			case additional, slices.Contains(old.Variables(), key): // an apply creates no additional database
 				return nil, cluster.Conflict("link", "%s cannot move to %s", l.variable, l.to.Name).Because("%s would stay with %s", key, old.To).
-					WithFix("once that database exists, move all variables first", "paas link %s %s --replace", app.Name, l.to.Name)
+					WithFix("once that database exists, move all variables first", "paas links add %s %s --replace", app.Name, l.to.Name)
 			default:
 				all[key] = value
 			}

@@ -45,7 +45,7 @@ func (p *pass) eachIndependent(key string, step func(*service) error) {
 
 // checkApp refuses a service whose app belongs to another service, or is of another kind.
 func (p *pass) checkApp(s *service) error {
-	rename := cluster.NewFix("choose another name for the app with x-paas.app, or for the project", "paas plan -p NAME")
+	rename := cluster.NewFix("choose another name for the app with x-paas.app, or for the project", "paas apply --dry-run -p NAME")
 	name, app := s.plan.App, p.app(s)
 	refused := cluster.Conflict("project", "the service cannot use app %s", name)
 	for _, other := range p.services {
@@ -118,7 +118,10 @@ func (p *pass) create(s *service) error {
 	if app != nil && app.Project != nil && !slices.Equal(app.Project.Aliases, m.Aliases) {
 		s.record(change, "host names", "%s", cmp.Or(strings.Join(m.Aliases, ", "), "none"))
 	}
-	return p.do(command.JoinProject{By: p.by, App: s.plan.App, Member: m, Create: app == nil})
+	if err := p.do(command.JoinProject{By: p.by, App: s.plan.App, Member: m, Create: app == nil}); err != nil {
+		return err
+	}
+	return p.copyBuildSettings(s)
 }
 
 // join generates the service's random values and adds its links. It records ownership before later steps set anything.

@@ -180,11 +180,11 @@ func applicable(plan *api.ProjectPlan, lack scheduler.Lack, id string) error {
 	switch {
 	case id != "" && !plan.Within(id):
 		return cluster.Conflict("plan_stale", refusal).Because("the cluster or the file has changed since plan %.20s", id).
-			WithFix("review the new plan", "paas plan")
+			WithFix("review the new plan", "paas apply --dry-run")
 	case len(plan.Refusals) > 0:
 		first := plan.Refusals[0]
 		if first.Hint == "" {
-			first = first.WithFix("see all refusals", "paas plan")
+			first = first.WithFix("see all refusals", "paas apply --dry-run")
 		}
 		return cluster.Invalid("plan_refused", refusal).Because("%s: %s", first.Service, first.Text).WithFixes(first.AllFixes()...)
 	case len(plan.Verdict.Unplaced) > 0:

@@ -43,8 +43,8 @@ func summarize(st *cluster.State, actor rest.Actor, apps []api.AppSummary) []api
 	all := []api.ProjectSummary{}
 	for _, name := range slices.Sorted(maps.Keys(services)) {
 		p, _ := st.Project(name)
-		s := api.ProjectSummary{Name: name, ID: p.ID, Parent: p.Parent, Review: p.Review, Cloning: p.Cloning, Protected: p.Protected,
-			Template: p.Template, Health: api.AppOff, Services: services[name]}
+		s := api.ProjectSummary{Name: name, ID: p.ID, Title: p.Title, Parent: p.Parent, Review: p.Review, Cloning: p.Cloning,
+			Protected: p.Protected, Template: p.Template, Health: api.AppOff, Services: services[name]}
 		if p.Source != nil && actor.RoleIn(p) >= cluster.RoleViewer {
 			s.Repository, s.Held = p.Source.URL, p.Source.Last != nil && p.Source.Last.State == cluster.CommitHeld
 		}
@@ -142,6 +142,9 @@ func (r records) UpdateProject(ctx context.Context, name cluster.ProjectName, in
 	if in.Protected != nil {
 		changes = append(changes, command.UpdateProject{By: r.By(ctx), Name: name, Protected: in.Protected})
 	}
+	if in.Title != nil {
+		changes = append(changes, command.UpdateProject{By: r.By(ctx), Name: name, Title: in.Title})
+	}
 	if len(in.Add) > 0 {
 		changes = append(changes, command.AdoptApps{By: r.By(ctx), Project: name, Apps: in.Add})
 	}
@@ -160,7 +163,7 @@ func (r records) UpdateProject(ctx context.Context, name cluster.ProjectName, in
 	}
 	if len(changes) != 1 {
 		return nil, cluster.Invalid("project", "project %s was not changed", name).
-			Because("exactly one of protected, add, remove and restore_config is required")
+			Because("exactly one of protected, title, add, remove and restore_config is required")
 	}
 	if _, err := r.Store.Propose(ctx, changes[0]); err != nil {
 		return nil, err
@@ -277,7 +280,7 @@ func commandsInNotes(st *cluster.State, p cluster.Project) (found cluster.Fixes)
 		return nil
 	}
 	for _, app := range st.MembersInOrder(p.Name) {
-		found = append(found, cluster.NewFix("", "paas link APP %s", app.Name))
+		found = append(found, cluster.NewFix("", "paas links add APP %s", app.Name), cluster.NewFix("", "paas link APP %s", app.Name))
 		for _, key := range slices.Sorted(maps.Keys(app.Config)) {
 			found = append(found, cluster.NewFix("", "paas config get %s -a %s", key, app.Name))
 		}

@@ -102,13 +102,17 @@ func (p *pass) commandFor(s *service, u *update) command.Command {
 
 // description returns the description of a release, from the subjects of its changes.
 func (s *service) description() string {
+	words := map[string]string{"build": "code", "env": "variables", "process": "processes"}
 	var subjects []string
 	for _, c := range s.plan.Changes {
-		if !slices.Contains(subjects, c.Subject) {
-			subjects = append(subjects, c.Subject)
+		if word := cmp.Or(words[c.Subject], c.Subject); !slices.Contains(subjects, word) {
+			subjects = append(subjects, word)
 		}
 	}
-	return fmt.Sprintf("Apply %.180s", strings.Join(subjects, ", "))
+	if subjects == nil {
+		return "Apply the Compose file"
+	}
+	return fmt.Sprintf("Apply changes to %.170s", strings.Join(subjects, ", "))
 }
 
 // compare finds the update of a service, and records its changes.

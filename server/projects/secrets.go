@@ -141,7 +141,7 @@ func (p *pass) firstValue(s *service, name string, v api.ServiceVariable) (clust
 			return "", cluster.Conflict("project", "%s cannot be generated", name).
 				Because("app %s of project %s has that secret, and is not in this file", from.Name, p.project.Name).
 				WithFixes(cluster.Fix{Text: fmt.Sprintf("to share it, keep service %s in the file, or set %s in .env", from.Project.Service, name)},
-					cluster.NewFix("if this is another project, give it its own name", "paas plan -p NAME"))
+					cluster.NewFix("if this is another project, give it its own name", "paas apply --dry-run -p NAME"))
 		}
 		shared, err := p.secretsOf(from)
 		return cmp.Or(v.Value, stored, shared[name]), err

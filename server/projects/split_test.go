@@ -17,7 +17,7 @@ func TestAnApplyDoesNotSplitAdditionalDatabases(t *testing.T) {
 		moved := databases + "  web: {image: web, command: ok, depends_on: [other]}"
 		plan, err := h.Client.PlanProject(ctx, h.Translate(moved))
 		h.Must(err)
-		servertest.WantText(t, fmt.Sprint(plan.Refusals), "QUEUE_DATABASE_URL would stay with shop-db", "paas link shop-web shop-other --replace")
+		servertest.WantText(t, fmt.Sprint(plan.Refusals), "QUEUE_DATABASE_URL would stay with shop-db", "paas links add shop-web shop-other --replace")
 		h.Change(h.Client.Link(ctx, "shop-web", api.CreateLink{To: "shop-other", Replace: true}))
 		h.Apply(moved)
 		whole, _ := h.PrintedLogin("shop-other")

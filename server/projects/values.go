@@ -32,7 +32,7 @@ func (p *pass) values(s *service) (map[string]cluster.Redacted, error) {
 			}
 		default:
 			if _, stored := all[name]; !stored {
-				return nil, cluster.Conflict("plan_stale", "%.60s has no value", name).WithFix("review the new plan", "paas plan")
+				return nil, cluster.Conflict("plan_stale", "%.60s has no value", name).WithFix("review the new plan", "paas apply --dry-run")
 			}
 		}
 	}

@@ -172,7 +172,13 @@ func (s *StubImages) result(r builder.Request, source string) (*builder.Result, 
 			}
 		}
 	}
+	if r.Settings.Worker {
+		out.Formation = map[cluster.ProcessType]int{cluster.ProcessWorker: 1}
+	}
 	for t, command := range procs {
+		if r.Settings.Worker && t != cluster.ProcessWorker {
+			continue
+		}
 		p := cluster.Process{Command: strings.Fields(strings.TrimPrefix(fmt.Sprint(command), "")), MemoryBytes: 64 << 20, CPUMilli: 50}
 		if t == cluster.ProcessWeb {
 			p.Port, p.Check = 8080, cluster.Check{Kind: cluster.CheckTCP}

@@ -2,6 +2,7 @@ package command
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -11,7 +12,8 @@ import (
 
 // unaudited lists the commands that only the platform proposes. They record its observations, plans and internal data.
 var unaudited = []Command{ApplyPlan{}, Observe{}, BeginCommand{}, PutFile{}, DeleteFile{}, AcquireLock{}, ReleaseLock{},
-	NoteAlertsTold{}, EndRestart{}, ExpireBranches{}, RecordRestorePoint{}}
+	NoteAlertsTold{}, EndRestart{}, ExpireBranches{}, RecordRestorePoint{}, RecordReviews{}, NoteDNSRecords{}, PlaceBuild{},
+	MoveRollingUpgrade{}}
 
 // Every random command that changes something leaves an event with the name of its author.
 func TestEveryUserChangeIsAudited(t *testing.T) {
@@ -30,7 +32,7 @@ func TestEveryUserChangeIsAudited(t *testing.T) {
 			}
 			before, last := r.state, r.lastEvent()
 			if _, err := r.try(c); err != nil || r.state == before || platform[reflect.TypeOf(c)] || keepsScale(before, c) ||
-				keepsRefs(before, r.state, c) {
+				keepsRefs(before, r.state, c) || preparesRelease(before, r.state, c) {
 				continue
 			}
 			if e := r.lastEvent(); e.Index == last.Index || e.Actor != c.by().Actor {
@@ -38,6 +40,18 @@ func TestEveryUserChangeIsAudited(t *testing.T) {
 			}
 		}
 	})
+}
+
+// preparesRelease reports whether c updates the records of a service during an apply. The release that follows has the event.
+func preparesRelease(s, after *cluster.State, c Command) bool {
+	switch c := c.(type) {
+	case JoinProject:
+		return s.LookupApp(c.App) != nil && s.LookupApp(c.App).Project != nil
+	case ArrangeService:
+		return s.LookupApp(c.App).Current == 0 || keepsScale(s, Scale{App: c.App, Quantities: c.Quantities}) &&
+			reflect.DeepEqual(slices.Collect(s.VolumesOf(c.App)), slices.Collect(after.VolumesOf(c.App)))
+	}
+	return false
 }
 
 // keepsRefs reports whether c moved no branch and no tag. The app may have got an empty repository.

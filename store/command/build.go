@@ -3,6 +3,7 @@ package command
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"paas/cluster"
 )
@@ -46,6 +47,7 @@ type FinishBuild struct {
 	Failure string
 	Cause   cluster.Cause  `cbor:",omitempty"`
 	Bases   []cluster.Base `cbor:",omitempty"`
+	Waited  time.Duration  `cbor:",omitempty"`
 	// Rejected ends a build again that has succeeded, because it gets no release. Only State, Failure and Cause apply.
 	// Such a build can be cancelled only while it is resumable, because no other record tells whether it has a release.
 	Rejected bool `cbor:",omitempty"`
@@ -80,6 +82,7 @@ func (c FinishBuild) apply(d *cluster.Draft) (Outcome, error) {
 		}
 	}
 	b.Method, b.Reason, b.Image, b.Bases = oneLine(c.Method), oneLine(c.Reason), c.Image, c.Bases[max(0, len(c.Bases)-keptBases):]
+	b.Waited = c.Waited
 	endBuild(c.By, d, b, c.State, c.Failure)
 	return Outcome{Build: c.ID}, nil
 }

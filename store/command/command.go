@@ -114,6 +114,9 @@ func (b By) event(d *cluster.Draft, e cluster.Event) {
 	if !d.State().Supports(cluster.LevelUsers) {
 		e.Before, e.After, e.Source, e.Request = "", "", "", ""
 	}
+	if app := d.State().LookupApp(e.App); app != nil {
+		e.Args.Temporary = d.State().Temporary(app)
+	}
 	if e.Args.Reason = oneLine(e.Args.Reason); !d.State().Supports(cluster.LevelCauses) {
 		e.Args = cluster.EventArgs{}
 	}

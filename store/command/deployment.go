@@ -59,6 +59,9 @@ func startRelease(b By, d *cluster.Draft, r cluster.Release, push *cluster.RefMo
 	d.PutApp(app)
 
 	r.CreatedAt, r.CreatedBy = b.At, b.Actor
+	if u := app.OwnUpdates().Last; u != nil && u.Phase == cluster.UpdateDeploying && r.Version == u.After+1 && r.Prebuilt == u.To.Name {
+		r.CreatedBy = cmp.Or(u.RequestedBy, b.Actor)
+	}
 	r.Config = cluster.CloneConfig(app.Config)
 	d.PutRelease(r)
 	b.event(d, cluster.Event{Action: "release.created", App: r.App, Target: r.Version.String(), Text: fmt.Sprintf("%s created: %s", r.Version, r.Description)})

@@ -62,6 +62,7 @@ func everyCommand() []Command {
 		RollBackCopy{By: by(1), App: "blog", ID: "vol-1"},
 		BeginCopy{By: by(1), App: "db", Service: &CreateService{By: by(1), Name: "db"}, Copy: cluster.VolumeCopy{ID: "c", Moment: epoch.Add(time.Nanosecond)}},
 		NoteDNSRecords{By: by(1), IPs: []string{"203.0.113.1"}},
+		BeginUpdate{By: by(1), App: "blog", From: "notes:1.0.0", To: *testPatch(1)},
 		SetOffers{By: by(1), Node: nodeA, Offers: []string{"/mnt/big"}},
 		AdvanceMove{By: by(1), ID: "c", Volume: "vol-1", Phase: cluster.CopyStopping},
 		AttemptCopy{By: by(1), ID: "c", Moment: epoch}, FinishCopy{By: by(1), ID: "c", Volume: "vol-1"}, EndCopy{By: by(1), ID: "c", Why: "why"},

@@ -34,6 +34,7 @@ var sentences = map[string]wordings{
 	"project.destroyed":    {0: "project %s destroyed"},
 	"project.left":         {0: "%s left project %s"},
 	"project.protected":    {0: "project %s is protected"},
+	"project.renamed":      {0: "project %s is shown as %s"},
 	"project.unprotected":  {0: "project %s is no longer protected"},
 	"rollback.failed":      {0: "the rollback with data failed: %s"},
 	"rollback.finished":    {0: "code and data were rolled back to %s"},

@@ -85,7 +85,7 @@ func CheckJobStart(s *cluster.State, app *cluster.App, t cluster.ProcessType) er
 	}
 	if active := s.ActiveRuns(app.Name, t); len(active) >= job.MaxRuns() {
 		return cluster.Conflict("job_running", "job %s was not started", t).Because("%s is still running", active[0].Instance()).
-			WithFix("wait for it, or stop it", "paas runs stop %s -a %s", active[0].Instance(), app.Name)
+			WithFix("wait for it, or stop it", "paas jobs cancel %s -a %s", active[0].Instance(), app.Name)
 	}
 	return nil
 }

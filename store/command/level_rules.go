@@ -162,6 +162,9 @@ var levelRules = []levelRule{
 		return slices.ContainsFunc(c.Renewed, func(v RenewedValue) bool { return v.Release != 0 || v.New.Links != nil })
 	}),
 	needs(cluster.LevelOrigins, func(c UnlinkApp) bool { return len(c.Keep)+len(c.Shared) > 0 }),
+	needs(cluster.LevelProjectServices, func(c CreateService) bool { return c.AdoptedBy != "" }),
+	needs(cluster.LevelProjectServices, func(c UpdateApp) bool { return c.Build != nil && c.Build.Worker }),
+	needs(cluster.LevelProjectTitles, func(c UpdateProject) bool { return c.Title != nil }),
 	needs(cluster.LevelSizes, func(c AdjustProcess) bool { return c.Settings.NeedsLevelSizes() }),
 	needs(cluster.LevelSizes, func(c ApplyPlan) bool {
 		return slices.ContainsFunc(c.Plan.Place, func(p cluster.Placement) bool { return p.Overbooks || p.ExpectedBytes != 0 })
@@ -187,6 +190,7 @@ var levelRules = []levelRule{
 		}
 	}),
 	omitsBelow(cluster.LevelCauses, func(c *FinishBuild) { c.Cause = "" }),
+	omitsBelow(cluster.LevelStoredFacts, func(c *FinishBuild) { c.Waited = 0 }),
 	omitsBelow(cluster.LevelCauses, func(c *Observe) {
 		c.Observations = slices.Clone(c.Observations)
 		for i := range c.Observations {

@@ -42,7 +42,7 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if u := to.Upgrade; u != nil && !u.Serves {
 		return Outcome{}, cluster.Conflict("link", "app %s was not linked to %s", c.App, c.To).
-			Because("it is only a replication follower of %s", u.Other).WithFix("link that database instead", "paas link %s %s", c.App, u.Other)
+			Because("it is only a replication follower of %s", u.Other).WithFix("link that database instead", "paas links add %s %s", c.App, u.Other)
 	}
 	link, exists := app.LinkTo(c.To)
 	if err := c.check(d.State(), &app, link); err != nil {
@@ -136,14 +136,14 @@ func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) er
 	if app.Service != nil {
 		return cluster.Conflict("link", "app %s was not linked to %s", c.App, c.To).
 			Because("%s is a database; only an app can be linked to a database", c.App).
-			WithFix("put the app first", "paas link %s %s", c.To, c.App)
+			WithFix("put the app first", "paas links add %s %s", c.To, c.App)
 	}
 	if err := cluster.ValidateConfigKey(c.Variable); err != nil {
 		return err
 	}
 	refused := cluster.Conflict("link", "app %s was not linked to %s", c.App, c.To)
-	otherName := cluster.Fixes{cluster.NewFix("choose another variable", "paas link %s %s --as NAME", c.App, c.To),
-		cluster.NewFix("or replace its value", "paas link %s %s --replace", c.App, c.To)}
+	otherName := cluster.Fixes{cluster.NewFix("choose another variable", "paas links add %s %s --as NAME", c.App, c.To),
+		cluster.NewFix("or replace its value", "paas links add %s %s --replace", c.App, c.To)}
 	if len(withoutLink(app.Links, c.To)) >= cluster.MaxLinks {
 		return refused.Because("it has reached the limit of %d links", cluster.MaxLinks).
 			WithFix("list them", "paas links -a %s", c.App)
@@ -154,7 +154,7 @@ func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) er
 		}
 		if other.Host == link.Host {
 			return refused.Because("%s points to %s, which previously had that name", link.Host, other.To).
-				WithFix("unlink it first", "paas unlink %s %s", c.App, other.To)
+				WithFix("unlink it first", "paas links remove %s %s", c.App, other.To)
 		}
 	}
 	if _, set := app.Config[c.Variable]; set && link.Variable != c.Variable && !c.Replace {
@@ -270,5 +270,5 @@ func checkNoLinks(s *cluster.State, app cluster.AppName) error {
 		return nil
 	}
 	return cluster.Conflict("linked", "%s was not destroyed", app).Because("apps are linked to it: %s", list(names)).
-		WithFix("unlink each first", "paas unlink %s %s", names[0], app)
+		WithFix("unlink each first", "paas links remove %s %s", names[0], app)
 }

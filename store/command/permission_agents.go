@@ -12,7 +12,10 @@ func deniedToAgents(s *cluster.State, c Command) string {
 	switch c := c.(type) {
 	case CreateApp, UpdateApp, Scale, Restart, AdjustProcess, StartBuild, FinishBuild, ApplyPlan, RevokeToken:
 		return ""
-	case CreateService, SetStandby, CreateVolume, AttachVolume, AddDomain, SetMaintenance, SetUpdates: // by Compose files
+	case CreateService:
+		return cmp.Or(when((c.Restore || c.Reuse) && c.Project == nil && c.Parent == "", "start a database on existing data"),
+			when(c.AdoptedBy != "", "add a database to a project without a Compose file"))
+	case SetStandby, CreateVolume, AttachVolume, AddDomain, SetMaintenance, SetUpdates: // by Compose files
 		return ""
 	case ChangeConfig, CreateRelease, Rollback, ArrangeService, SetAutoscale, LinkApp, JoinProject:
 		return ""
@@ -20,7 +23,7 @@ func deniedToAgents(s *cluster.State, c Command) string {
 		return ""
 	case UpdateProject:
 		project, _ := s.Project(c.Name)
-		return cmp.Or(when(c.File == nil || c.Protected != nil || c.Cloned, "change the settings of a project"),
+		return cmp.Or(when(c.File == nil || c.Protected != nil || c.Title != nil || c.Cloned, "change the settings of a project"),
 			when(project.File.Box != nil, "replace or remove the stored Compose file"))
 	case StartRun:
 		return when(c.Command != nil || !runsOnce(s, c), "run one-off commands or cron jobs")

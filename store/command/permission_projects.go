@@ -83,7 +83,7 @@ func (c LeaveProject) authorize(p permission) error {
 }
 
 func (c UpdateProject) authorize(p permission) error {
-	if c.Protected != nil {
+	if c.Protected != nil || c.Title != nil {
 		return p.needProject(cluster.RoleOperator, c.Name)
 	}
 	return p.needAllServices(c.Name)
@@ -158,8 +158,11 @@ func KeepsLink(app *cluster.App, to cluster.AppName, variable string) bool {
 }
 
 func (c CreateService) authorize(p permission) error {
-	if c.Project != nil {
+	switch {
+	case c.Project != nil:
 		return p.needNewService(c.Project.Name, c.Name)
+	case c.AdoptedBy != "":
+		return p.needNewService(c.AdoptedBy, c.Name)
 	}
 	return p.needDeveloper("")
 }

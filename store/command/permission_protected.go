@@ -10,7 +10,7 @@ import (
 func isRoutine(c Command) bool {
 	switch c := c.(type) {
 	case CreateApp, UpdateApp, ChangeConfig, CreateRelease, Rollback, StartBuild, FinishBuild, ApplyPlan, MoveRefs, SetGitRetention,
-		Scale, Restart, Stop, AdjustProcess, SetAutoscale, StopRun, SetUpdates, SetRegistryLogin, RemoveRegistryLogin,
+		Scale, Restart, Stop, AdjustProcess, SetAutoscale, StopRun, SetUpdates, BeginUpdate, SetRegistryLogin, RemoveRegistryLogin,
 		AddDomain, RemoveDomain, SetTraffic, SetMaintenance, SetPorts, LinkApp, UnlinkApp, AddDrain, RemoveDrain,
 		CreateVolume, AttachVolume, DetachVolume, KeepArchive, NoteRehearsal,
 		CreateService, SetLogins, SetStandby, MovePair, PauseFailover, AddExtensions,

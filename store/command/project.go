@@ -139,7 +139,7 @@ func (c JoinProject) checkLink(d *cluster.Draft, app *cluster.App, link cluster.
 	case i >= 0:
 		return cluster.Conflict("link", refusal, c.App, link.To).
 			Because("%s points to %s, which previously had that name", link.Host, app.Links[i].To).
-			WithFix("unlink it first", "paas unlink %s %s", c.App, app.Links[i].To)
+			WithFix("unlink it first", "paas links remove %s %s", c.App, app.Links[i].To)
 	}
 	return nil
 }

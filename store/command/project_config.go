@@ -65,6 +65,9 @@ func (c ChangeProjectConfig) apply(d *cluster.Draft) (Outcome, error) {
 	if err := c.change(&p, s.Index()); err != nil {
 		return Outcome{}, err
 	}
+	if len(keys) > 0 && s.Supports(cluster.LevelStoredFacts) {
+		p.RevisedBy = c.Actor
+	}
 	for _, app := range members {
 		if err := checkShared(p, app); err != nil {
 			return Outcome{}, err
@@ -174,6 +177,11 @@ func (c ShareConfig) apply(d *cluster.Draft) (out Outcome, err error) {
 		if out, err = (ChangeConfig{By: c.By, App: c.App, Set: c.Set, Unset: unset}).apply(d); err != nil {
 			return out, err
 		}
+	}
+	if made, err := d.State().Release(c.App, out.Release); err == nil && p.RevisedBy != "" {
+		r := *made
+		r.CreatedBy = p.RevisedBy
+		d.PutRelease(r)
 	}
 	app, err = liveApp(d, c.App)
 	app.SharedRevision, app.SharedRelease = c.Revision, out.Release

@@ -51,7 +51,7 @@ func checkDestroyable(s *cluster.State, p cluster.Project) error {
 		for _, name := range s.LinkedTo(app.Name) {
 			if from := s.LookupApp(name); !from.SameProject(app) && from.Child == nil {
 				return refused.Because("app %s is linked to %s", name, app.Name).
-					WithFix("unlink it first", "paas unlink %s %s", name, app.Name)
+					WithFix("unlink it first", "paas links remove %s %s", name, app.Name)
 			}
 		}
 	}

@@ -199,6 +199,8 @@ type UpdateProject struct {
 	Name      cluster.ProjectName
 	Protected *bool       `cbor:",omitempty"`
 	File      *StoredFile `cbor:",omitempty"`
+	// Title is that of the record. The project's own name removes it.
+	Title *string `cbor:",omitempty"`
 	// Cloned records that a clone is complete.
 	Cloned bool `cbor:",omitempty"`
 }
@@ -226,6 +228,11 @@ func (c UpdateProject) apply(d *cluster.Draft) (Outcome, error) {
 		}
 		c.record(d, cluster.Event{Action: action, Target: string(c.Name)}, c.Name)
 	}
+	if c.Title != nil {
+		if err := c.rename(d, &p); err != nil {
+			return Outcome{}, err
+		}
+	}
 	if c.File != nil {
 		if p.File = c.File.Content; c.File.Template != "" {
 			p.Template, p.Notes = c.File.Template, c.File.Notes
@@ -240,6 +247,23 @@ func (c UpdateProject) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	d.PutProject(p)
 	return Outcome{}, nil
+}
+
+func (c UpdateProject) rename(d *cluster.Draft, p *cluster.Project) error {
+	title, name := *c.Title, string(c.Name)
+	if _, err := permanentProject(d.State(), c.Name); err != nil {
+		return err
+	}
+	if title == name {
+		title = ""
+	}
+	if err := cluster.ValidateProjectTitle(title); err != nil || title == p.Title {
+		return err
+	}
+	before, after := cmp.Or(p.Title, name), cmp.Or(title, name)
+	c.record(d, cluster.Event{Action: "project.renamed", Target: name, Before: before, After: after}, c.Name, after)
+	p.Title, p.Kept = title, true
+	return nil
 }
 
 // SetProjectRole grants a user a role in a project, or with RoleNone revokes it.

@@ -14,6 +14,7 @@ func (g *commands) drawProject() Command {
 		AdoptApps{By: g.by(), Project: name, Apps: []cluster.AppName{g.app()}},
 		CreateApp{By: g.by(), Name: g.app(), Project: name},
 		LeaveProject{By: g.by(), App: g.app()},
+		UpdateProject{By: g.by(), Name: name, Title: new(pick(g.t, "title", "", "Our shop", "two\nlines"))},
 		UpdateProject{By: g.by(), Name: name, Protected: new(pick(g.t, "protected", false, true))},
 		SetProjectRole{By: g.by(), Project: name, User: "maria", Role: pick(g.t, "role", cluster.RoleNone, cluster.RoleOwner)},
 		ChangeProjectConfig{By: g.by(), Project: name, Set: g.config(), Unset: pick(g.t, "unset", nil, []string{"A"})},
@@ -30,7 +31,7 @@ func TestAProjectsRoleAuthorizesItsCommandsOnly(t *testing.T) {
 	for least, commands := range map[int][]Command{
 		developer: {ChangeProjectConfig{Project: "site"}, CreateApp{Name: "site-new", Project: "site"},
 			CreateProject{Name: "site-staging", Parent: "site"}, SetSource{Project: "site"}},
-		operator: {UpdateProject{Name: "site", Protected: new(true)}, DestroyProject{Name: "site"}},
+		operator: {UpdateProject{Name: "site", Protected: new(true)}, UpdateProject{Name: "site", Title: new("Site")}, DestroyProject{Name: "site"}},
 		owner:    {SetProjectRole{Project: "site"}},
 		nobody: {ChangeProjectConfig{Project: "wiki"}, CreateApp{Name: "new", Project: "site"}, CreateApp{Name: "new"},
 			CreateProject{Name: "new"}, CreateProject{Name: "wiki-staging", Parent: "wiki"}, DestroyProject{Name: "wiki"},

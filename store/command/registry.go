@@ -170,6 +170,7 @@ const (
 	typeSetOffers
 	typeConfigureService
 	typeNoteDNSRecords
+	typeBeginUpdate
 	typesEnd // keep last
 )
 
@@ -363,6 +364,7 @@ var registry = [typesEnd]struct {
 
 	typeConfigureService: {ConfigureService{}, 6, appDeveloper},
 	typeNoteDNSRecords:   {NoteDNSRecords{}, 6, platformOnly},
+	typeBeginUpdate:      {BeginUpdate{}, 6, appDeveloper},
 }
 
 // commandTypes is the inverse of registry.

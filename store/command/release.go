@@ -108,7 +108,7 @@ func CheckLatest(app *cluster.App, latest *cluster.ReleaseVersion) error {
 		return nil
 	}
 	return cluster.Conflict("plan_stale", "app %s has changed since the plan was made", app.Name).
-		Because("its latest release is now %s", app.Latest).WithFix("review the new plan", "paas plan")
+		Because("its latest release is now %s", app.Latest).WithFix("review the new plan", "paas apply --dry-run")
 }
 
 // CheckDeclaration returns a KindConflict error if a release with declaration d would be the first of a Compose service, and

@@ -23,6 +23,15 @@ var addedSinceFormat4 = map[string]string{
 	"command.NoteRehearsal.DamagedPacks": "packs exist from level 6 on",
 	"cluster.BackupSettings.former":      "it is set from level 6 on",
 
+	"cluster.BuildSettings.worker":     "its command needs level 6",
+	"cluster.ImageUpdate.requested_by": "its command needs level 6",
+	"cluster.Project.title":            "its command needs level 6",
+	"command.UpdateProject.Title":      "its command needs level 6",
+	"cluster.Build.waited_ns":          "Downgrade removes it",
+	"command.FinishBuild.Waited":       "Downgrade removes it",
+	"cluster.Project.revised_by":       "it is set from level 6 on",
+	"command.CreateService.AdoptedBy":  "its command needs level 6",
+
 	"cluster.Alert.fix":               "Downgrade removes it",
 	"cluster.Snapshot.destroyed_apps": "it is set from level 6 on",
 	"cluster.Snapshot.last_edit":      "it is set from level 6 on",

@@ -93,6 +93,8 @@ type CreateService struct {
 	Parent cluster.AppName `cbor:",omitempty"`
 	// Project makes the database a service of a Compose project.
 	Project *cluster.ProjectMember `cbor:",omitempty"`
+	// AdoptedBy is a project that the database joins, as with AdoptApps.
+	AdoptedBy cluster.ProjectName `cbor:",omitempty"`
 }
 
 func (c CreateService) createApp(d *cluster.Draft) error {
@@ -128,10 +130,8 @@ func (c CreateService) apply(d *cluster.Draft) (Outcome, error) {
 		Path: c.Path}).apply(d); err != nil {
 		return Outcome{}, err
 	}
-	if c.Project != nil {
-		if err := applyNested(d, JoinProject{By: c.By, App: c.Name, Member: *c.Project}); err != nil {
-			return Outcome{}, err
-		}
+	if err := c.joinProject(d); err != nil {
+		return Outcome{}, err
 	}
 	if standby, err := d.State().Volume(c.Name, c.Service.StandbyVolume()); err == nil && c.Reuse {
 		d.HandOver(standby)
@@ -143,6 +143,16 @@ func (c CreateService) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, nil
 	}
 	return KeepArchive{By: c.By, ID: c.Archive, App: c.Name, Volume: c.Service.Volume(), Scheduled: true}.apply(d)
+}
+
+func (c CreateService) joinProject(d *cluster.Draft) error {
+	switch {
+	case c.Project != nil:
+		return applyNested(d, JoinProject{By: c.By, App: c.Name, Member: *c.Project})
+	case c.AdoptedBy != "":
+		return applyNested(d, AdoptApps{By: c.By, Project: c.AdoptedBy, Apps: []cluster.AppName{c.Name}})
+	}
+	return nil
 }
 
 // ensureVolume creates or reuses the service's volume.

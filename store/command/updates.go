@@ -85,17 +85,59 @@ func (c RecordImageCheck) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	r, err := d.State().Release(app.Name, app.Current)
 	if c.Begin != nil && err == nil && r.Prebuilt == c.Check.Image && u.Settings.Policy.Deploys() && !u.Last.Active() {
-		if err := cluster.ValidateImageRef(c.Begin.Name + "@" + c.Begin.Digest); err != nil {
+		if err := beginUpdate(c.By, d, &app, &u, cluster.ImageUpdate{From: r.Prebuilt, To: *c.Begin}); err != nil {
 			return Outcome{}, err
 		}
-		u.Last = &cluster.ImageUpdate{From: r.Prebuilt, To: *c.Begin, Phase: cluster.UpdateBackingUp, StartedAt: c.At, After: app.Latest}
-		u.Lineage = extendLineage(u.Lineage, r.Prebuilt, c.Begin.Name)
-		c.record(d, cluster.Event{Action: "update.started", App: c.App, Target: c.Begin.Name, Before: r.Prebuilt, After: c.Begin.Name},
-			c.Begin.Name, c.Begin.Digest)
 	}
 	app.Updates = &u
 	d.PutApp(app)
 	return Outcome{}, nil
+}
+
+// BeginUpdate starts an update from the image that an app runs to another one, whatever its policy. It is refused for a
+// database and a temporary app, and while an update is in progress.
+type BeginUpdate struct {
+	By
+	App  cluster.AppName
+	From string
+	To   cluster.Base
+}
+
+func (c BeginUpdate) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveApp(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	u, refused := app.OwnUpdates(), cluster.Conflict("updates", "app %s was not updated", c.App)
+	switch r, err := d.State().Release(app.Name, app.Current); {
+	case app.Service != nil:
+		return Outcome{}, refused.Because("it is a managed database").WithFix("install its new image", "paas rebuild -a %s", c.App)
+	case d.State().Temporary(&app):
+		return Outcome{}, refused.Because("it is temporary")
+	case u.Last.Active():
+		return Outcome{}, refused.Because("its update to %s is in progress", u.Last.To.Name).WithFix("follow it", "paas tasks")
+	case err != nil || c.From == "" || r.Prebuilt != c.From:
+		return Outcome{}, refused.Because("it no longer runs the image %s", cluster.Quote(c.From)).
+			WithFix("check again", "paas updates -a %s", c.App)
+	}
+	if err := beginUpdate(c.By, d, &app, &u, cluster.ImageUpdate{From: c.From, To: c.To, RequestedBy: c.Actor}); err != nil {
+		return Outcome{}, err
+	}
+	app.Updates = &u
+	d.PutApp(app)
+	return Outcome{}, nil
+}
+
+// beginUpdate makes x the update in progress of u.
+func beginUpdate(b By, d *cluster.Draft, app *cluster.App, u *cluster.ImageUpdates, x cluster.ImageUpdate) error {
+	if err := cluster.ValidateImageRef(x.To.Name + "@" + x.To.Digest); err != nil {
+		return err
+	}
+	x.Phase, x.StartedAt, x.After = cluster.UpdateBackingUp, b.At, app.Latest
+	u.Last, u.Lineage = &x, extendLineage(u.Lineage, x.From, x.To.Name)
+	b.record(d, cluster.Event{Action: "update.started", App: app.Name, Target: x.To.Name, Before: x.From, After: x.To.Name},
+		x.To.Name, x.To.Digest)
+	return nil
 }
 
 // extendLineage adds an update to a lineage, or begins a new one. The first image is always kept, because a file may name it.

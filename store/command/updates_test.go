@@ -17,6 +17,7 @@ func (g *commands) drawUpdate() Command {
 	policy := cluster.UpdateSettings{Policy: pick(g.t, "policy", cluster.UpdatePolicies()...)}
 	return pick[Command](g.t, "change", SetUpdates{By: g.by(), App: "blog", Settings: policy, FileImage: "notes:1.0.0"},
 		RecordImageCheck{By: g.by(), App: "blog", ID: id, Check: cluster.ImageCheck{Image: "notes:1.0.0"}, Begin: testPatch(1)},
+		BeginUpdate{By: g.by(), App: "blog", From: "notes:1.0.0", To: *testPatch(1)},
 		AdvanceUpdate{By: g.by(), App: "blog", ID: id, Phase: cluster.UpdateFailed})
 }
 

@@ -9,7 +9,7 @@ import (
 
 // maxDependencies limits the packages of other modules and of the standard library in the linux/amd64 binary. Each
 // one adds to the time of the first build. Raise it only in the commit that adds a dependency and says what it costs.
-const maxDependencies = 1139
+const maxDependencies = 1140
 
 func TestDependenciesStayWithinBudget(t *testing.T) {
 	list := exec.Command("go", "list", "-deps", "-f", "{{if not (and .Module .Module.Main)}}{{.ImportPath}}{{end}}", "paas")

@@ -135,6 +135,7 @@ func projectOperations() map[string]modelOperation {
 		"clone":                   {1, (*model).clone, onProject | migrates},
 		"promote a project":       {2, (*model).promoteProject, onProject | migrates},
 		"protect or unprotect":    {2, (*model).protect, onProject | guarded},
+		"rename a project":        {1, (*model).renameProject, onProject | guarded},
 		"adopt or release an app": {1, (*model).adopt, 0},
 		"recreate the project":    {2, (*model).recreateProject, onProject | migrates},
 	}

@@ -54,6 +54,12 @@ func (m *model) protect(cluster.AppName, int) error {
 	return err
 }
 
+// renameProject changes the display name, and so no fact.
+func (m *model) renameProject(_ cluster.AppName, n int) error {
+	m.frozen = true
+	return servertest.ErrorOf(m.client().UpdateProject(m.ctx(), m.step.place.project(), api.UpdateProject{Title: new(fmt.Sprint("Shop ", n%3))}))
+}
+
 // adopt adds the single app near the step's place to the project, or takes it out again.
 func (m *model) adopt(cluster.AppName, int) error {
 	root := m.step.place.root()

@@ -159,7 +159,7 @@ func projectScenarios() map[string]string {
 		"protection covers data": `
 			protect or unprotect @shop/web; team: deploy; team: restore a database in place!; team: schedule backups!;
 			team: set a job!; team: review @ 1!; operator: restore a volume in place; destroy a volume!; prune!;
-			look around @ 7`,
+			team: rename a project!; operator: rename a project; look around @ 7`,
 		"a plan shows that a volume returns to an older image": `
 			open a window @shop/web 91; detach the volume; roll back @ 82; agent: apply and confirm`,
 		"a held commit leaves a service without an old value alone": `

@@ -10,6 +10,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/server/deploy/registries"
 	"paas/server/servertest"
 )
@@ -52,6 +53,30 @@ func TestARollbackByAUserHoldsUntilANewerPatch(t *testing.T) {
 		registry.With(func() { registry.Patches = append(registry.Patches, 6) })
 		runs("web:1.0.6")
 		must(m.observeUpdates())
+	})
+}
+
+func TestAUserStartsAnUpdateWithoutAPolicy(t *testing.T) {
+	withUpdates(t, func(m *model, registry *servertest.StubRegistry, must func(error)) {
+		start := func() error { return servertest.ErrorOf(m.client().StartUpdate(m.ctx(), "shop-web")) }
+		must(servertest.ErrorOf(m.client().SetUpdatePolicy(m.ctx(), "shop-web", cluster.UpdateSettings{Policy: cluster.UpdatesOff})))
+		if err := start(); cluster.KindOf(err) != cluster.KindConflict {
+			m.t.Fatalf("without a newer image: %v", err)
+		}
+		registry.With(func() { registry.Patches = []int{2} })
+		must(servertest.ErrorOf(m.client().CheckImage(m.ctx(), "shop-web")))
+		if err := start(); err != nil || cluster.KindOf(start()) != cluster.KindConflict {
+			m.t.Fatalf("the first request got %v, or a second one was accepted", err)
+		}
+		servertest.PassTime(5 * time.Minute)
+		if by := m.current("shop-web").CreatedBy; by == control.Platform().Actor {
+			m.t.Errorf("the release is by %s", by)
+		}
+		s := m.imageStatus("shop-web")
+		if s.Image != "web:1.0.2" || s.Last.Phase != cluster.UpdateSucceeded {
+			m.t.Fatalf("got %+v, %+v", s, s.Last)
+		}
+		must(m.checkBackedUp("shop-web", s.Last))
 	})
 }
 

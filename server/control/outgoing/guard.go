@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"net/url"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -54,6 +56,14 @@ func (g Guard) CheckHost(ctx context.Context, host string, ports ...uint16) erro
 		}
 	}
 	return nil
+}
+
+// CheckLiteral returns an error if g blocks the host of u without a lookup, because it is an address or localhost. It lets a
+// form refuse a destination that could never work.
+func (g Guard) CheckLiteral(ctx context.Context, u *url.URL) error {
+	port, _ := strconv.ParseUint(u.Port(), 10, 16) // the cluster's own ports are not the default of any scheme
+	g.Lookup = func(context.Context, string) ([]netip.Addr, error) { return nil, nil }
+	return g.CheckHost(ctx, u.Hostname(), uint16(port))
 }
 
 // numericRE matches names that the C library reads as IPv4 addresses, although Go does not: 127.1, 0x7f000001.

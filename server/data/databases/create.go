@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/scheduler"
@@ -21,6 +22,9 @@ import (
 )
 
 func (s *Manager) CreateService(ctx context.Context, in api.CreateService, send func(api.Progress)) (*api.DeployResult, error) {
+	if err := s.checkCreation(ctx, in); err != nil {
+		return nil, err
+	}
 	r := control.NewReport(send)
 	if in.Disk == cluster.DefaultDisk {
 		in.Disk = ""
@@ -32,11 +36,56 @@ func (s *Manager) CreateService(ctx context.Context, in api.CreateService, send 
 	return s.createAndReport(ctx, r, in, nil)
 }
 
+// checkCreation refuses a request before it can learn anything about nodes or backups.
+func (s *Manager) checkCreation(ctx context.Context, in api.CreateService) error {
+	if in.From != "" && (in.InProject != "" || in.For != "") {
+		return cluster.Invalid("service", "nothing was restored").Because("a restored database cannot get a project or a link at once").
+			WithHint("add them when it runs")
+	}
+	if in.For != "" {
+		if err := cmp.Or(in.For.Validate(), rest.ActorFrom(ctx).Need(cluster.RoleDeveloper, in.For)); err != nil {
+			return err
+		}
+		_, app, err := s.FindApp(ctx, in.For)
+		if err != nil {
+			return err
+		}
+		if err := app.NoService("it cannot be linked to another one"); err != nil {
+			return err
+		}
+	}
+	if in.InProject == "" {
+		return nil
+	}
+	err := cmp.Or(in.InProject.Validate(), in.Name.Validate())
+	if err == nil && !rest.ActorFrom(ctx).May(cluster.RoleDeveloper, in.Name) { // otherwise it may finish an earlier attempt
+		err = s.Authorize(command.CreateService{By: s.By(ctx), Name: in.Name, AdoptedBy: in.InProject})
+	}
+	if err == nil {
+		_, err = s.Store.State().FindProject(in.InProject)
+	}
+	return err
+}
+
+// link links an app to its new database. It does not wait for the rollout.
+func (s *Manager) link(ctx context.Context, r *control.Report, app, database cluster.AppName) error {
+	r.Step("Linking %s to %s", app, database)
+	_, err := linkService{s.Deployer, s.nodes}.Link(ctx, app, api.CreateLink{To: database})
+	if err != nil {
+		return cluster.Conflict("link", "%s was created, but %s was not linked to it", database, app).
+			Because("%s", control.FailureText(err)).WithFix("link it", "paas links add %s %s", app, database)
+	}
+	return nil
+}
+
 // createAndReport is create with a report of the result. A request that is refused before anything is recorded has none.
 func (s *Manager) createAndReport(ctx context.Context, r *control.Report, in api.CreateService, backup *backups.Restoration) (*api.DeployResult, error) {
 	res, err := s.create(ctx, r, in, nil, backup)
 	if res == nil {
 		return nil, err
+	}
+	if err == nil && in.For != "" {
+		err = s.link(ctx, r, in.For, in.Name)
 	}
 	return s.Finish(ctx, r, in.Name, res, err)
 }
@@ -158,7 +207,7 @@ func createCommand(
 	st *cluster.State, in api.CreateService, recipe *services.Recipe, plan services.Plan,
 ) (c command.CreateService, err error) {
 	c = command.CreateService{Name: in.Name, Path: recipe.Path, Reuse: in.Reuse, Restore: in.From != "", Parent: in.Parent,
-		Project: in.Project, Disk: in.Disk}
+		Project: in.Project, AdoptedBy: in.InProject, Disk: in.Disk}
 	if c.Service, err = recipe.Service(in.Version); err != nil {
 		return c, err
 	}

@@ -69,7 +69,7 @@ func (s linkService) plan(
 	if app.Service != nil && to.Service == nil && len(in.Databases) > 0 {
 		return nil, nil, cluster.Conflict("link", "app %s was not linked to %s", app.Name, in.To).
 			Because("%s is a database; only an app can be linked to a database", app.Name).
-			WithFix("put the app first", "paas link %s %s --databases %s", in.To, app.Name, strings.Join(in.Databases, ","))
+			WithFix("put the app first", "paas links add %s %s --databases %s", in.To, app.Name, strings.Join(in.Databases, ","))
 	}
 	link, _ := app.LinkTo(in.To)
 	usual, url, err := s.urlOf(st, to, link.Host)

@@ -124,5 +124,5 @@ func (c *linkChange) checkFiles(after *datarefs.Resolver, old cluster.Link) erro
 	return cluster.Conflict("link", "app %s was not linked to %s", c.app.Name, c.link.To).
 		Because("its variables would move, but its mounted %s would stay with %s", strings.Join(paths, ", "), old.To).
 		WithFixes(cluster.NewFix("change the database in the Compose file, which moves both, and apply it", "paas apply"),
-			cluster.NewFix("or add a second link", "paas link %s %s --as NAME", c.app.Name, c.link.To))
+			cluster.NewFix("or add a second link", "paas links add %s %s --as NAME", c.app.Name, c.link.To))
 }

@@ -11,6 +11,7 @@ import (
 	"paas/server/control"
 	"paas/server/data/backups"
 	"paas/server/data/nodeio"
+	"paas/server/data/tables"
 	"paas/server/data/volumes"
 	"paas/server/data/writecheck"
 	"paas/server/deploy"
@@ -54,7 +55,9 @@ func (s *Manager) Part() control.Part {
 			{Name: "interrupted restores", Run: s.undoInterrupted},
 		},
 		Operations: s.operations(),
-		API:        func(all *api.Services) { all.Databases, all.Tuning, all.Links = s, s, linkService{s.Deployer, s.nodes} },
-		Metrics:    func(*cluster.State) []metric.SampleSet { return s.readings() },
+		API: func(all *api.Services) {
+			all.Databases, all.Tuning, all.Tables, all.Links = s, s, tables.New(s.nodes), linkService{s.Deployer, s.nodes}
+		},
+		Metrics: func(*cluster.State) []metric.SampleSet { return s.readings() },
 	}
 }

@@ -23,7 +23,8 @@ import (
 
 // restore creates a service from the backups of another one.
 func (s *Manager) restore(ctx context.Context, r *control.Report, in api.CreateService) (*api.DeployResult, error) {
-	if err := cmp.Or(in.From.Validate(), in.Name.Validate(), s.Authorize(command.CreateService{By: s.By(ctx), Name: in.Name, Project: in.Project})); err != nil {
+	record := command.CreateService{By: s.By(ctx), Name: in.Name, Project: in.Project, Parent: in.Parent, Restore: true}
+	if err := cmp.Or(in.From.Validate(), in.Name.Validate(), s.Authorize(record)); err != nil {
 		return nil, err
 	}
 	if in.Connections != 0 {

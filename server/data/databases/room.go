@@ -104,6 +104,6 @@ func checkKeepsTLS(st *cluster.State, app *cluster.App, current, target *cluster
 	}
 	return cluster.Conflict("service", "cannot roll back to %s of %s", target.Version, app.Name).
 		Because("that release has no TLS, which linked apps such as %s may require", linked[0]).
-		WithFixes(cluster.NewFix("unlink each app, roll back, and link it again", "paas unlink %s %s", linked[0], app.Name),
+		WithFixes(cluster.NewFix("unlink each app, roll back, and link it again", "paas links remove %s %s", linked[0], app.Name),
 			cluster.NewFix("to change only the plan", "paas databases scale %s --plan PLAN", app.Name))
 }

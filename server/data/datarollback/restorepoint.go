@@ -210,7 +210,7 @@ func (p *plan) planRuns() error {
 		ref := cluster.ProcessRef{App: job.Identity(), Type: cluster.ProcessMain}
 		if len(p.st.ActiveRuns(job.Name, ref.Type)) > 0 {
 			return refused().Because("service %s is running", job.Project.Service).
-				WithDetails("wait for it, or stop it", "paas runs -a %s", job.Name)
+				WithDetails("wait for it, or stop it", "paas jobs runs -a %s", job.Name)
 		}
 		for _, run := range job.Jobs[ref.Type].Results {
 			if run.InEffect() && !run.RecordedAt.Before(p.change.at()) {

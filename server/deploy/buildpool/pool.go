@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"sync"
+	"time"
 
 	"paas/builder"
 	"paas/builder/registry"
@@ -81,6 +82,8 @@ type Job struct {
 	HandedOver func() bool
 	// Built is called with each image when this server has it, possibly by several goroutines.
 	Built func(cluster.Image)
+	// Waited is called with each time that the first architecture has spent in the queue. It may be nil.
+	Waited func(time.Duration)
 }
 
 // A Source is a tree that is packed when another node needs it. It is safe for concurrent use.

@@ -56,7 +56,11 @@ func (r *run) build(ctx context.Context) (*builder.Result, error) {
 	for losses := 0; ; node = "" {
 		if node == "" {
 			var err error
-			if node, err = r.place(ctx, t); err != nil {
+			began := time.Now()
+			if node, err = r.place(ctx, t); r.job.Waited != nil && !r.further {
+				r.job.Waited(time.Since(began))
+			}
+			if err != nil {
 				return nil, err
 			}
 			attempt = r.buildOn

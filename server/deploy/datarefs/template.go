@@ -116,7 +116,7 @@ func (p parser) reference(key, name string) (piece, error) {
 			WithHint("use one of: " + strings.ReplaceAll(strings.Trim(fmt.Sprint(cluster.Parts()), "[]"), " ", ", "))
 	case database != "" && !slices.Contains(t.link.Databases, database):
 		return piece{}, invalidTemplate(key).Because("the link to %s has no additional database %s", t.db.Name, cluster.Quote(database)).
-			WithFix("add it", "paas link %s %s --databases NAME", p.app.Name, t.db.Name)
+			WithFix("add it", "paas links add %s %s --databases NAME", p.app.Name, t.db.Name)
 	}
 	// A project links a service to all of its databases, so a link alone gives no right to the password.
 	if part.Includes(cluster.PartPassword) && !p.allowed[t] {

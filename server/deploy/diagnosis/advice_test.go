@@ -10,7 +10,7 @@ import (
 func TestAFailedRequestGetsItsLikelyFix(t *testing.T) {
 	const refused = "Error: connect ECONNREFUSED 127.0.0.1:5432"
 	for _, c := range []struct{ variables, log, want string }{
-		{"", refused, "add Postgres: paas databases create postgres blog-db\nthen: paas link blog blog-db"},
+		{"", refused, "add Postgres: paas databases create postgres blog-db\nthen: paas links add blog blog-db"},
 		{"DATABASE_URL", refused, "paas config set -a blog DATABASE_VARIABLES=pg"},
 		{"DATABASE_URL PGHOST", refused, "its own PGHOST"},
 		{"DATABASE_URL DATABASE_VARIABLES", refused, "from DATABASE_URL"},

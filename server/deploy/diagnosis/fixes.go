@@ -153,7 +153,7 @@ func addDatabase(st *cluster.State, app *cluster.App, r *cluster.Release, text s
 			return st.LookupApp(name) != nil || len(slices.Collect(st.VolumesOf(name))) > 0
 		})
 		return api.Fix{Kind: api.FixDatabase, Title: "Add " + services.Title(db.kind), Engine: db.kind, Database: name,
-			Commands: []string{fmt.Sprintf("paas databases create %s %s", db.kind, name), fmt.Sprintf("paas link %s %s", app.Name, name)}}, true
+			Commands: []string{fmt.Sprintf("paas databases create %s %s", db.kind, name), fmt.Sprintf("paas links add %s %s", app.Name, name)}}, true
 	}
 	return api.Fix{}, false
 }

@@ -149,7 +149,7 @@ func choose(st *cluster.State, app *cluster.App, check *cluster.ImageCheck) (nex
 	return nil, rejected
 }
 
-// hold returns why a policy that deploys must leave an app alone, or "".
+// hold returns why an update must leave an app alone, or "".
 func hold(st *cluster.State, app *cluster.App) string {
 	current, err := st.Release(app.Name, app.Current)
 	if err != nil {
@@ -270,7 +270,7 @@ func releaseOf(st *cluster.State, app *cluster.App, x *cluster.ImageUpdate) *clu
 func obstacle(st *cluster.State, app *cluster.App, now time.Time) string {
 	u := app.OwnUpdates()
 	switch policy := u.Settings.Policy; {
-	case !policy.Deploys() || policy == cluster.UpdatesDigest && u.Last.To.Name != u.Last.From:
+	case u.Last.RequestedBy == "" && (!policy.Deploys() || policy == cluster.UpdatesDigest && u.Last.To.Name != u.Last.From):
 		return "the policy was changed"
 	case app.Latest != u.Last.After || imageOf(st, app) != u.Last.From:
 		return "the app got another release meanwhile"

@@ -122,6 +122,28 @@ func (m *Manager) SetUpdatePolicy(ctx context.Context, name cluster.AppName, in 
 	return m.ImageStatus(ctx, name)
 }
 
+func (m *Manager) StartUpdate(ctx context.Context, name cluster.AppName) (*api.ImageStatus, error) {
+	st, app, err := m.FindApp(ctx, name)
+	if err == nil {
+		err = checkable(st, app)
+	}
+	if err != nil {
+		return nil, err
+	}
+	next, _ := choose(st, app, app.OwnUpdates().Check)
+	refused := cluster.Conflict("updates", "app %s was not updated", name)
+	if next == nil {
+		return nil, refused.Because("no newer image is known").WithFix("ask the registry", "paas updates --check -a %s", name)
+	}
+	if why := hold(st, app); why != "" {
+		return nil, refused.Because("%s", why)
+	}
+	if _, err := m.Store.Propose(ctx, command.BeginUpdate{By: m.By(ctx), App: name, From: imageOf(st, app), To: *next}); err != nil {
+		return nil, err
+	}
+	return m.ImageStatus(ctx, name)
+}
+
 func (m *Manager) CheckImage(ctx context.Context, name cluster.AppName) (*api.ImageStatus, error) {
 	st, app, err := m.FindApp(ctx, name)
 	if err != nil {

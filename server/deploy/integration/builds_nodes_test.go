@@ -251,6 +251,10 @@ func TestBuildsSpreadOverBuildNodesAndReturnToTheirCaches(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+		if b, err := g[0].Server.Store.State().Build(queued[0].ID); err != nil || b.Waited < servertest.SlowBuildTime/2 ||
+			b.Duration(time.Now()) > servertest.SlowBuildTime+2*time.Second {
+			t.Errorf("the duration of the queued build includes its wait: %+v, %v", b, err)
+		}
 		for _, app := range apps {
 			g[0].MustDeploy(app, servertest.Procfile("web: ok again\n"))
 			st := g[0].Server.Store.State()

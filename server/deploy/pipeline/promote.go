@@ -68,7 +68,7 @@ func (s *service) promoted(
 	if err != nil {
 		return nil, o, err
 	}
-	r.Step("Promoting %s", p.title)
+	r.Step("%s %s", map[bool]string{true: "Promoting", false: "Trying"}[in.Rehearse == ""], p.title)
 	if a, err = s.newArtifact(r, app, p.made, p.embedded); err != nil {
 		return nil, o, err
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/deploy/releaseplan"
 )
 
 // The current release gets bootFactor times the longest known start, plus bootMargin for a busy node.
@@ -16,7 +17,7 @@ const (
 // limitBoot shortens the boot limit of the transferred current release. Production shows how long its code takes to start,
 // and the new release how long a start takes on the copy, so a replica that needs much longer has failed.
 func (r *run) limitBoot(current *cluster.Release) {
-	t := servingType(current)
+	t := releaseplan.ServingType(current)
 	p, usual := current.Processes[t], bootTime(r.State, r.parent, t)
 	if usual == nil || r.newBoot == nil || p.Check.Kind == cluster.CheckNone {
 		return

@@ -22,18 +22,6 @@ import (
 // fails at its first query.
 const minHealthy = 2 * time.Second
 
-// servingType returns the process type that a rehearsal starts: web, or that of a private Compose service with a port. It
-// returns "" for a worker.
-func servingType(r *cluster.Release) cluster.ProcessType {
-	if _, serves := r.Processes[cluster.ProcessWeb]; serves {
-		return cluster.ProcessWeb
-	}
-	if p := r.Processes[cluster.ProcessMain]; r.Declaration != nil && p.Port > 0 && p.Job == nil {
-		return cluster.ProcessMain
-	}
-	return ""
-}
-
 // migrate runs the release command, and starts the new release.
 func (r *run) migrate(ctx context.Context) error {
 	next, err := r.transfer(r.Release)
@@ -62,7 +50,7 @@ func (r *run) migrate(ctx context.Context) error {
 		r.report.Warn("the release has no release command, so only its start is rehearsed")
 	}
 	r.result.NewChecked, err = r.start(ctx, next, "the new release", failed(codeNew, "the new release did not start").WithFixes(fixes...))
-	r.newBoot = bootTime(r.Store.State(), r.latest(), servingType(next))
+	r.newBoot = bootTime(r.Store.State(), r.latest(), releaseplan.ServingType(next))
 	return err
 }
 
@@ -83,14 +71,14 @@ func (r *run) checkCurrent(ctx context.Context) error {
 	r.limitBoot(current)
 	r.result.CurrentChecked, err = r.start(ctx, current, "the current release, "+version+",",
 		failed(codeCurrent, "the current release, "+version+", failed after the migration").
-			WithHint("see its output above; if it needs the old schema, first release code that works with both, and migrate after that"))
+			WithHint("see its output; if it needs the old schema, first release code that works with both, and migrate after that"))
 	return err
 }
 
 // isDown reports whether a release has a failing replica that should serve, and no healthy one.
 func isDown(st *cluster.State, release *cluster.Release) (down bool) {
 	for a := range st.ReplicasOf(release.App) {
-		if a.Release == release.Version && a.Type == servingType(release) && a.Desired == cluster.DesiredRun {
+		if a.Release == release.Version && a.Type == releaseplan.ServingType(release) && a.Desired == cluster.DesiredRun {
 			if a.Observed.State == cluster.AllocationHealthy {
 				return false
 			}
@@ -103,7 +91,7 @@ func isDown(st *cluster.State, release *cluster.Release) (down bool) {
 // start rolls out one replica of a transferred release, and reports whether it has a type to start. If the replica does
 // not become healthy, the error is failure with a reason.
 func (r *run) start(ctx context.Context, release *cluster.Release, title string, failure *cluster.Error) (started bool, err error) {
-	t := servingType(release)
+	t := releaseplan.ServingType(release)
 	if t == "" {
 		r.report.Warn(title + " is not started, because it has only workers and jobs")
 		return false, nil
@@ -130,7 +118,8 @@ func (r *run) start(ctx context.Context, release *cluster.Release, title string,
 	case cluster.CheckHTTP, cluster.CheckCommand:
 		r.report.Line("it passes its health check")
 	case cluster.CheckImage:
-		r.report.Line("it runs, and passes the HEALTHCHECK of its image if that has one")
+		r.report.WarnWithFix(cluster.Details(title+" runs, but unless its image has a HEALTHCHECK, no request was made that could find failing queries",
+			"paas help health checks"))
 	default:
 		r.report.WarnWithFix(cluster.Details(title+" runs, but its health check makes no request, so it misses failing queries",
 			"paas help health checks"))
@@ -140,7 +129,7 @@ func (r *run) start(ctx context.Context, release *cluster.Release, title string,
 
 // releaseCommand returns the command that gives app one replica of a transferred release, and nothing else.
 func releaseCommand(by command.By, app *cluster.App, r *cluster.Release) command.CreateRelease {
-	t := servingType(r)
+	t := releaseplan.ServingType(r)
 	stale := slices.DeleteFunc(slices.Sorted(maps.Keys(app.Config)), func(key string) bool { _, set := r.Config[key]; return set })
 	return command.CreateRelease{By: by, App: app.Name, Description: fmt.Sprintf("Rehearse %s of %s", r.Version, app.Child.Parent),
 		Commit: r.Commit, Image: r.Image, Variants: r.Variants, Files: r.Files, Declaration: r.Declaration,
@@ -181,7 +170,7 @@ func (r *run) transfer(from *cluster.Release) (*cluster.Release, error) {
 // attachVolumes gives the replica an empty volume for each that it has in production.
 func (r *run) attachVolumes(ctx context.Context) error {
 	for i, m := range r.State.MountSetOf(r.parent.Name).All {
-		if m.Process != servingType(r.Release) {
+		if m.Process != releaseplan.ServingType(r.Release) {
 			continue
 		}
 		r.report.Line("the volume at " + m.Path + " is not copied, and starts empty")

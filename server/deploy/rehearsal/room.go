@@ -41,9 +41,9 @@ func (r *run) replicaNeed() scheduler.Need {
 	settings := r.State.Settings()
 	migration, _ := releaseplan.Migration(r.Release.Processes, r.Release.Declaration)
 	p := cluster.Process{MemoryBytes: settings.Reserves(migration).MemoryBytes,
-		Constraints: r.Release.Processes[servingType(r.Release)].Constraints}
+		Constraints: r.Release.Processes[releaseplan.ServingType(r.Release)].Constraints}
 	for _, release := range r.releases() {
-		p.MemoryBytes = max(p.MemoryBytes, settings.Reserves(release.Processes[servingType(release)]).MemoryBytes)
+		p.MemoryBytes = max(p.MemoryBytes, settings.Reserves(release.Processes[releaseplan.ServingType(release)]).MemoryBytes)
 	}
 	return scheduler.Need{For: "its replica", Process: &p, Arch: r.Release.Image.Arch, Variants: r.Release.Variants}
 }

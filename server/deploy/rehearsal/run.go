@@ -87,7 +87,7 @@ func (m *Manager) logged(report *control.Report, app cluster.AppName) *control.R
 
 // prepare makes all checks that need no copy, and then creates the rehearsal app.
 func (r *run) prepare(ctx context.Context) (err error) {
-	if _, migrates := releaseplan.Migration(r.Release.Processes, r.Release.Declaration); !migrates && servingType(r.Release) == "" {
+	if !releaseplan.CanRehearse(r.Release) {
 		return refused().Because("it has neither a release command nor a web process").WithHint("rehearse the app that migrates the database")
 	}
 	r.current, _ = r.State.Release(r.parent.Name, r.parent.Current) // nil before the first release
@@ -161,7 +161,7 @@ func (r *run) freeRoom(ctx context.Context) error {
 	var commands []command.Command
 	if last, err := r.Store.State().Release(r.app.Name, r.latest().Current); err == nil {
 		commands = append(commands, command.Scale{By: r.By(ctx), App: r.app.Name,
-			Quantities: map[cluster.ProcessType]int{servingType(last): 0}})
+			Quantities: map[cluster.ProcessType]int{releaseplan.ServingType(last): 0}})
 	}
 	for _, c := range r.copies {
 		commands = append(commands, command.DestroyApp{By: r.By(ctx), Name: c.name})

@@ -80,6 +80,9 @@ func summary(t cluster.ProcessType, p cluster.Process) string {
 	case t == cluster.ProcessWeb:
 		text = fmt.Sprintf("port %d, %s", p.Port, text)
 	}
+	if p.Check.Kind == cluster.CheckImage {
+		return text + ", the image's health check"
+	}
 	return text + ", check " + p.Check.Kind.String()
 }
 

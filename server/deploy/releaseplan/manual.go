@@ -22,7 +22,15 @@ func applyManualSettings(
 	}
 	made.Processes = cluster.CloneConfig(made.Processes)
 	built := &cluster.Release{Processes: made.Processes, Declaration: d, Origin: &cluster.Origin{Declared: made.Declared}}
+	types, jobs := []cluster.ProcessType{}, []cluster.ProcessType{}
 	for _, t := range slices.Sorted(maps.Keys(manual)) {
+		if manual[t].Job == nil {
+			types = append(types, t)
+		} else {
+			jobs = append(jobs, t)
+		}
+	}
+	for _, t := range append(types, jobs...) { // a job takes the size of the main process, which may be set by command
 		p, exists := made.Processes[t]
 		m, declared := manual[t], made.Declared[t]
 		switch {

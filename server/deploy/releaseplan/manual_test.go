@@ -24,3 +24,15 @@ func TestManualJobsOutliveDeploysUnlessTheSourceHasTheirName(t *testing.T) {
 		t.Errorf("report is %+v, with the warnings %q", p, warnings)
 	}
 }
+
+func TestAManualJobHasTheSizeOfAResizedWebWhateverItsName(t *testing.T) {
+	job := &cluster.ManualJob{Command: []string{"bin/job"}, Job: cluster.Job{Cron: "@daily"}}
+	made := &builder.Result{Processes: map[cluster.ProcessType]cluster.Process{"web": {Port: 8080, MemoryBytes: 512 << 20}}}
+	applyManualSettings(made, nil, map[cluster.ProcessType]cluster.ManualSettings{
+		"nightly": {Job: job}, "web": {MemoryBytes: 256 << 20}, "yearly": {Job: job}})
+	for name, p := range made.Processes {
+		if p.MemoryBytes != 256<<20 {
+			t.Errorf("%s has %d MiB", name, p.MemoryBytes>>20)
+		}
+	}
+}

@@ -19,6 +19,24 @@ func Migration(processes map[cluster.ProcessType]cluster.Process, d *cluster.Dec
 	return p, found
 }
 
+// ServingType returns the process type that a rehearsal starts: web, or that of a private Compose service with a port. It
+// returns "" for a worker.
+func ServingType(r *cluster.Release) cluster.ProcessType {
+	if _, serves := r.Processes[cluster.ProcessWeb]; serves {
+		return cluster.ProcessWeb
+	}
+	if p := r.Processes[cluster.ProcessMain]; r.Declaration != nil && p.Port > 0 && p.Job == nil {
+		return cluster.ProcessMain
+	}
+	return ""
+}
+
+// CanRehearse reports whether a release has something that a rehearsal runs.
+func CanRehearse(r *cluster.Release) bool {
+	_, migrates := Migration(r.Processes, r.Declaration)
+	return migrates || ServingType(r) != ""
+}
+
 // NeedsRehearsal reports whether the release of c must pass a rehearsal first. A migration that has already run with the
 // same code needs none, and a temporary app or a new clone has no data to protect.
 func NeedsRehearsal(st *cluster.State, c command.CreateRelease) bool {
@@ -61,5 +79,5 @@ func CheckRehearsal(st *cluster.State, app *cluster.App) error {
 // NothingToCopy returns the refusal of a rehearsal in an app without a database.
 func NothingToCopy(app cluster.AppName) error {
 	return cluster.Conflict("rehearse", "the release cannot be rehearsed").Because("%s uses no managed database that has backups", app).
-		WithFix("deploy without a rehearsal, or link a database", "paas link %s DATABASE", app)
+		WithFix("deploy without a rehearsal, or link a database", "paas links add %s DATABASE", app)
 }

@@ -12,8 +12,9 @@ import (
 // manualSettings returns the manual settings of the app's next release.
 func manualSettings(st *cluster.State, app *cluster.App, s api.DeploySettings) map[cluster.ProcessType]cluster.ManualSettings {
 	all := cluster.CloneConfig(st.ManualSettingsOf(app))
-	if web := s.Web(all[cluster.ProcessWeb]); web != (cluster.ManualSettings{}) {
-		all[cluster.ProcessWeb] = web
+	t := s.Apply(app.OwnBuildSettings()).Process()
+	if own := s.Web(all[t]); own != (cluster.ManualSettings{}) {
+		all[t] = own
 	}
 	return all
 }
@@ -27,17 +28,21 @@ func (p *Plan) keepSettings(app *cluster.App, a Artifact, o Overrides) {
 		p.Warn(cluster.NewFix("to change them", "paas apps update --help").
 			After("later builds also use these commands and this Dockerfile, even if the deployment fails"))
 	}
-	if before := app.Manual[cluster.ProcessWeb]; app.Current == 0 && o.Settings.Web(before) != before {
-		p.Before = append(p.Before, command.AdjustProcess{By: o.By, App: app.Name, Type: cluster.ProcessWeb, Settings: o.Settings.Web(before)})
+	if before := app.Manual[build.Process()]; app.Current == 0 && o.Settings.Web(before) != before {
+		p.Before = append(p.Before, command.AdjustProcess{By: o.By, App: app.Name, Type: build.Process(), Settings: o.Settings.Web(before)})
 	}
-	if line := build.StartCommand; line != "" && a.PromotedFrom != "" && !slices.Equal(detect.Argv(line), a.Processes[cluster.ProcessWeb].Command) {
+	if line := build.StartCommand; line != "" && a.PromotedFrom != "" && !slices.Equal(detect.Argv(line), a.Processes[build.Process()].Command) {
 		p.warn("the start command of %s is not used, because a promoted image keeps the one of %s", app.Name, a.PromotedFrom)
 	}
 }
 
 // alreadyRuns reports whether a release has the images and the start command of a.
 func alreadyRuns(r *cluster.Release, a Artifact) bool {
-	sameCommand := r.Origin == nil || r.Declaration != nil ||
-		slices.Equal(r.Origin.Processes[cluster.ProcessWeb].Command, a.Processes[cluster.ProcessWeb].Command)
+	same := func(t cluster.ProcessType) bool {
+		return slices.Equal(r.Origin.Processes[t].Command, a.Processes[t].Command)
+	}
+	_, worked := r.Processes[cluster.ProcessWorker]
+	_, works := a.Processes[cluster.ProcessWorker]
+	sameCommand := r.Origin == nil || r.Declaration != nil || same(cluster.ProcessWeb) && same(cluster.ProcessWorker) && (worked || !works)
 	return sameCommand && a.Image.Digest == r.Image.Digest && slices.Equal(a.Variants, r.Variants)
 }

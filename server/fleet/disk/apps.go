@@ -81,6 +81,17 @@ func (s sizes) byApp(st *cluster.State, node cluster.NodeID) (all []api.AppDiskU
 	return all
 }
 
+// volumesOn returns the sizes of the cluster's volumes on a node. The engine may have those of other clusters too.
+func (s sizes) volumesOn(st *cluster.State, node cluster.NodeID) map[cluster.VolumeID]int64 {
+	all := map[cluster.VolumeID]int64{}
+	for v := range st.Volumes() {
+		if bytes, measured := s.engine.Volumes[v.ID]; measured && v.Node == node {
+			all[v.ID] = bytes
+		}
+	}
+	return all
+}
+
 func sortApps(all []api.AppDiskUse) {
 	slices.SortFunc(all, func(a, b api.AppDiskUse) int {
 		return cmp.Or(cmp.Compare(b.TotalBytes(), a.TotalBytes()), cmp.Compare(a.App, b.App))

@@ -44,18 +44,21 @@ type Config struct {
 // Manager implements api.DiskService.
 type Manager struct {
 	*control.Plane
-	config Config
-	engine sync.Mutex // older engines refuse to measure or prune twice at a time
+	config  Config
+	engine  sync.Mutex // older engines refuse to measure or prune twice at a time
+	history history
 }
 
 // New returns a Manager. It starts nothing.
 func New(p *control.Plane, c Config) *Manager { return &Manager{Plane: p, config: c} }
 
-// Part returns the API service, and the routes by which the leader reaches the disks of other servers.
+// Part returns the API service, the metrics, and the routes by which the leader reaches the disks of other servers.
 func (m *Manager) Part() control.Part {
 	return control.Part{
-		Routes: []control.PeerRoute{control.ServerRoute("GET /disk", m.serve), control.ServerRoute("POST /disk", m.serve)},
-		API:    func(s *api.Services) { s.Disks = m },
+		Routes:  []control.PeerRoute{control.ServerRoute("GET /disk", m.serve), control.ServerRoute("POST /disk", m.serve)},
+		API:     func(s *api.Services) { s.Disks = m },
+		Leading: []control.Loop{{Name: "disk usage", Run: m.measureNodes}},
+		Metrics: m.history.samples,
 	}
 }
 
@@ -161,6 +164,7 @@ func (m *Manager) request(ctx context.Context, method, node string) (*api.DiskUs
 	if usage.Node = n.Name; usage.Space == nil {
 		usage.Space = m.config.Spaces(n.ID)
 	}
+	m.history.add(m.Store.State(), n.ID, usage)
 	return usage, nil
 }
 

@@ -36,6 +36,7 @@ func (m *Manager) measureAgent(ctx context.Context, n *cluster.Node) *api.DiskUs
 		{Kind: "build cache", Bytes: e.CacheBytes, Cleanup: "automatic; for other builds: docker builder prune"},
 		{Kind: "container files", Bytes: e.ContainerBytes, Cleanup: containerCleanup},
 		{Kind: "volumes", Bytes: e.VolumeBytes, Cleanup: volumeCleanup}}}
+	usage.Volumes = owned.volumesOn(st, n.ID)
 	sortUses(usage.Uses)
 	return usage
 }
@@ -58,6 +59,7 @@ func (m *Manager) addOffered(ctx context.Context, node cluster.NodeID, usage *ap
 
 func addVolumes(usage *api.DiskUsage, volumes []*cluster.Volume, measured map[cluster.VolumeID]mesh.OfferedSize) {
 	byPath := map[string]int64{}
+	usage.Volumes = cluster.CloneConfig(usage.Volumes)
 	for _, v := range volumes {
 		size := measured[v.ID] // the node lacks a volume that no replica has used
 		if size.Problem != "" {
@@ -66,6 +68,7 @@ func addVolumes(usage *api.DiskUsage, volumes []*cluster.Volume, measured map[cl
 		if size.Bytes == 0 {
 			continue
 		}
+		usage.Volumes[v.ID] = size.Bytes
 		byPath[v.Location.Path()] += size.Bytes
 		if i := slices.IndexFunc(usage.Apps, func(u api.AppDiskUse) bool { return u.App == v.App }); i >= 0 {
 			usage.Apps[i].VolumeBytes += size.Bytes

@@ -70,6 +70,7 @@ func (m *Manager) measure(ctx context.Context) *api.DiskUsage {
 	}
 	st := m.Store.State()
 	usage.Apps, usage.Replicas = owned.byApp(st, m.Self), owned.largestReplicas(st, m.Self)
+	usage.Volumes = owned.volumesOn(st, m.Self)
 	sortUses(usage.Uses)
 	return usage
 }

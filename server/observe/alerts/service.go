@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -153,6 +154,11 @@ func (s alertTargets) SetAlertTarget(ctx context.Context, name cluster.TargetNam
 	shown, err := a.Check(in.Kind)
 	if err != nil {
 		return nil, err
+	}
+	if u, err := url.Parse(a.URL); err == nil && u.Host != "" {
+		if err := s.Guard(true).CheckLiteral(ctx, u); err != nil {
+			return nil, cluster.Invalid("url", "notification channel %s was not added", name).Because("%s", err).WithHint("use another address")
+		}
 	}
 	newer := in.Kind == cluster.TargetTeams || a.CA != "" || strings.Contains(a.SMTP, "://")
 	if newer && !s.Store.State().Supports(cluster.LevelChannelOptions) {

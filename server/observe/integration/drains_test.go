@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -9,7 +10,10 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/logline"
+	"paas/server/control"
+	"paas/server/observe"
 	"paas/server/servertest"
+	"paas/store/command"
 )
 
 // Logs of two apps pass through drains for one app, for one source, and for the whole cluster.
@@ -102,13 +106,20 @@ func TestAnAppsTokenMakesDrainsOfThatApp(t *testing.T) {
 	if _, err := c.TestDrain(t.Context(), "all"); cluster.KindOf(err) != cluster.KindForbidden {
 		t.Errorf("test the cluster's drain: %v", err)
 	}
-	if _, err := c.AddDrain(t.Context(), api.AddDrain{Name: "own", App: "blog", URL: cluster.Redacted(target.URL)}); err != nil {
-		t.Fatal(err)
+	// The target is on this host, which only an owner's drain may reach.
+	if _, err := c.AddDrain(t.Context(), api.AddDrain{Name: "own", App: "blog", URL: cluster.Redacted(target.URL)}); err == nil ||
+		!strings.Contains(err.Error(), "only destinations added by an owner") {
+		t.Errorf("add: %v", err)
 	}
+	stored := cluster.DrainTarget{URL: target.URL} // as by a version that has accepted it
+	text, err := json.Marshal(stored)
+	h.Must(err)
+	sealed, err := h.Server.Sealer.Seal(text, observe.DrainPurpose("own"))
+	h.Must(err)
+	h.Propose(command.AddDrain{By: control.Platform(), Drain: cluster.Drain{Name: "own", App: "blog", Address: stored.Address(), Target: sealed}})
 	if list, err := c.Drains(t.Context()); err != nil || len(list) != 1 || list[0].Name != "own" {
 		t.Errorf("list: %+v, %v", list, err)
 	}
-	// The target is on this host, which only an admin's drain may reach.
 	if _, err := c.TestDrain(t.Context(), "own"); cluster.KindOf(err) != cluster.KindConflict ||
 		!strings.Contains(err.Error(), "only destinations added by an owner") {
 		t.Errorf("test: %v", err)

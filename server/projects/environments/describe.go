@@ -110,6 +110,9 @@ func (c *clone) describeService(s *api.ProjectService) {
 		return
 	}
 	s.Image, s.Declaration, s.Env, s.Files, s.Networks, s.Links = "", nil, nil, nil, nil, nil
+	if app.Source != nil {
+		c.note(s.Name, "its Git source is left out, so that the copy can follow another branch")
+	}
 	for _, l := range app.Links {
 		to := c.st.LookupApp(l.To)
 		if to == nil || !app.SameProject(to) {

@@ -13,6 +13,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/effect"
 	"paas/server/control"
+	"paas/server/deploy/releaseplan"
 )
 
 // findPair returns two projects in whose apps the caller has a role.
@@ -119,7 +120,7 @@ func promotionOf(st *cluster.State, in api.PromoteProject, from, to *cluster.App
 	case version == 0:
 		s.Skipped = string(from.Name) + " has not been deployed"
 	case promoted == nil || current == nil || promoted.Image.Digest != current.Image.Digest:
-		s.Release = version
+		s.Release, s.Rehearsable = version, promoted != nil && releaseplan.CanRehearse(promoted)
 	case st.AwaitsRun(to):
 		run := api.PlanChange{Op: api.OpAdd, Subject: "run", Text: "again, because it has not succeeded with that image"}
 		s.Release, s.Preview = version, &api.Preview{App: to.Name, Changes: []api.PlanChange{run}}

@@ -43,6 +43,10 @@ func TestSharingTheSameValueAgainReleasesNothing(t *testing.T) {
 				t.Errorf("a is at %s and b at %s, want both at v2", h.LatestOf("shop-a"), h.LatestOf("shop-b"))
 			}
 		}
+		first, _ := h.Server.Store.State().Release("shop-a", 1)
+		if shared, _ := h.Server.Store.State().Release("shop-a", 2); shared.CreatedBy != first.CreatedBy {
+			t.Errorf("the release is by %s instead of %s", shared.CreatedBy, first.CreatedBy)
+		}
 	})
 }
 
