@@ -6,17 +6,20 @@ import (
 	"slices"
 
 	"paas/api"
+	"paas/api/paging"
 	"paas/cluster"
 	"paas/ui/humanize"
 	"paas/ui/web"
 )
 
 type eventsPage struct {
-	App    cluster.AppName
-	Apps   web.Choice
-	Events []cluster.Event
-	Pager  web.Pager
-	Kept   string // the number of events in the state
+	App  cluster.AppName
+	Apps web.Choice
+	// Temporary is set if the list includes the events of temporary apps.
+	Temporary bool
+	Events    []cluster.Event
+	Pager     web.Pager
+	Kept      string // the number of events in the state
 }
 
 // The sizes of a page, by default and with the parameter "all".
@@ -29,7 +32,9 @@ func showEvents(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if v.Request.URL.Query().Has("all") {
 		q.Limit = eventsAll
 	}
-	events, err := v.API.ListEvents(ctx, q)
+	p.Temporary = v.Request.URL.Query().Get("temporary") != ""
+	q.Permanent = !p.Temporary && p.App == ""
+	events, err := listEvents(ctx, v, q)
 	if err != nil {
 		return nil, err
 	}
@@ -53,4 +58,14 @@ func showEvents(ctx context.Context, v *web.Visit) (*web.View, error) {
 		page.Command, page.Request = page.Command+" -a "+string(p.App), page.Request+"?app="+string(p.App)
 	}
 	return page, nil
+}
+
+// listEvents includes the events of temporary apps if an older leader cannot omit them.
+func listEvents(ctx context.Context, v *web.Visit, q api.EventQuery) (paging.Page[cluster.Event], error) {
+	events, err := v.API.ListEvents(ctx, q)
+	if q.Permanent && cluster.KindOf(err) == cluster.KindInvalid {
+		q.Permanent = false
+		return v.API.ListEvents(ctx, q)
+	}
+	return events, err
 }

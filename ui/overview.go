@@ -22,14 +22,14 @@ import (
 
 func overview(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if v.OnlyVisits() {
-		return web.OutcomeView(v.ClusterView("", "Overview", "/"), &web.Outcome{Heading: "You are signed in",
-			Line: "Open the address of the app that you were invited to. Your role is " + v.Actor.EffectiveRights().String() + "."}, ""), nil
+		return showSites(ctx, v)
 	}
 	f, err := loadOverview(ctx, v)
 	if err != nil {
 		return nil, err
 	}
 	p := overviewOf(f)
+	projects.Describe(ctx, v, p.Projects)
 	p.Pager = web.PagerOf(v, "apps", f.listed)
 	p.Health = v.Choice("health", "Health", "failing", "degraded", "changing", "healthy", "off")
 	for i, item := range p.Attention {
@@ -60,6 +60,16 @@ func overview(ctx context.Context, v *web.Visit) (*web.View, error) {
 		page.Template, page.Title, page.Command = "empty", "Welcome", ""
 	}
 	return page, nil
+}
+
+// showSites is the overview of a user who can only open apps.
+func showSites(ctx context.Context, v *web.Visit) (*web.View, error) {
+	sites, err := v.API.Sites(ctx)
+	o := &web.Outcome{Heading: "You are signed in", Line: "Open the address of the app that you were invited to."}
+	for _, s := range sites {
+		o.Line, o.Links = "You can open these apps.", append(o.Links, web.Link{Address: s.URL, Name: string(s.App)})
+	}
+	return web.OutcomeView(v.ClusterView("", "Overview", "/"), o, ""), web.IgnoreNotFound(err) // an older leader has no such route
 }
 
 // overviewPage is the first page of the dashboard.
@@ -166,7 +176,7 @@ func rowOf(a *api.AppInfo, t health.Traffic, rates, errors, delays []float64) ap
 	}
 	if a.Release != nil {
 		row.At, row.By = a.Release.CreatedAt, a.Release.CreatedBy
-		if _, serves := a.Release.Processes[cluster.ProcessWeb]; serves && a.Service == nil && !a.Private() {
+		if a.Serves() {
 			row.URL = a.URL
 			_, row.Host, _ = strings.Cut(a.URL, "://")
 		}

@@ -82,7 +82,7 @@ func loadOverview(ctx context.Context, v *web.Visit) (*clusterFacts, error) {
 	g, first := errgroup.WithContext(ctx)
 	g.Go(func() (err error) { f.all, err = v.AppSummaries(first, api.AppQuery{}); return err })
 	g.Go(func() (err error) {
-		f.events, err = v.API.ListEvents(first, api.EventQuery{Limit: eventsShown})
+		f.events, err = listEvents(first, v, api.EventQuery{Limit: eventsShown, Permanent: true})
 		return err
 	})
 	g.Go(func() (err error) {

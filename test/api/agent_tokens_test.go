@@ -24,8 +24,9 @@ const (
 	agentsRead = `whoami logout status list-routes get-openapi list-apps list-app-summaries show-app list-processes settle
 		list-releases show-release read-release-output list-deployments watch-deployment diagnose list-builds show-build read-build-log
 		read-logs search-logs get-metrics list-events follow-events list-alerts list-nodes list-config list-domains list-ports
-		list-autoscale list-jobs list-job-runs list-runs list-volumes list-projects show-project list-project-config plan-project preview`
-	agentsWrite = `create-app update-app deploy preview-deploy rebuild cancel-build cancel-deployment promote-deployment rollback scale
+		list-autoscale list-jobs list-job-runs list-runs list-volumes list-backups
+		list-projects show-project list-project-config plan-project preview`
+	agentsWrite = `create-app create-service update-app deploy preview-deploy rebuild cancel-build cancel-deployment promote-deployment rollback scale
 		restart adjust-process set-autoscale change-config prepare-project apply-service deploy-archive
 		apply-project watch-task interrupt-task`
 )

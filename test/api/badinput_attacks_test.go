@@ -71,7 +71,7 @@ var wrong = []string{"null", "true", "0", "-1", "1.5", "1e309", "-92233720368547
 
 // These are parts of several bodies.
 const (
-	sampleBuild    = `"start_command":"ok","build_command":"make","dockerfile":"ops/Dockerfile"`
+	sampleBuild    = `"start_command":"ok","build_command":"make","dockerfile":"ops/Dockerfile","worker":false`
 	sampleSettings = `"settings":{` + sampleBuild + `,"port":80,"memory_bytes":67108864,"check_path":"/up"}`
 	sampleRetry    = `{"keep_config":false,"skip_release_command":false,"to":1,"again":true,"move_data":false,"port":80,"memory_bytes":67108864,"config":{"set":{"A":"b","REF":"${A}"},"templates":["REF"],"unset":["B"]}}`
 )
@@ -89,6 +89,9 @@ var bodies = map[string]string{
 		`"block":{"addresses":["192.0.2.8"],"agents":["OtherBot"],"paths":["/a"]},` +
 		`"unblock":{"addresses":["192.0.2.9"],"agents":["ThirdBot"],"paths":["/b"]},` +
 		`"sign_in":true,"except":["/webhooks"]}`,
+	"read-rows": `{"database":"app","schema":"public","table":"t","column":"id","operator":"=","value":"1","sort":"id","descending":true,` +
+		`"offset":0,"limit":5}`,
+	"query-database":  `{"database":"app","sql":"select 1","limit":5}`,
 	"create-visit":    `{"confirmed":false,"app":"blog","url":"https://blog.localhost/","browser":"0123456789abcdef0123456789abcdef"}`,
 	"set-maintenance": `{"on":false,"page":"<h1>Back soon</h1>"}`,
 	"restart":         `{"types":["web"]}`,
@@ -123,7 +126,7 @@ var bodies = map[string]string{
 		`"link":{"to":"shop","variable":"URL","replace":false,"databases":["queue"],"pool":false}}`,
 	"rebuild":               `{"since":"2026-01-02T15:04:05Z"}`,
 	"link":                  `{"to":"missing","variable":"API_URL","replace":false,"databases":["queue"],"pool":false}`,
-	"create-service":        `{"name":"blog","kind":"postgres","version":"17","plan":"tiny","reuse":false,"node":"","disk":"","cache":false,"standby":false,"sync":false,"extensions":["pgvector"],"connections":20,"settings":{"work_mem":"8MB"},"from":"","to":"2026-01-02T03:04:05Z"}`,
+	"create-service":        `{"name":"blog","kind":"postgres","version":"17","plan":"tiny","reuse":false,"node":"","disk":"","cache":false,"standby":false,"sync":false,"extensions":["pgvector"],"connections":20,"settings":{"work_mem":"8MB"},"project":"","for":"","from":"","to":"2026-01-02T03:04:05Z"}`,
 	"rotate-password":       `{}`,
 	"change-standby":        `{"action":"off","node":"","accept_loss":false}`,
 	"upgrade-service":       `{"action":"finish","version":"18","name":"next","extensions":["pgvector"]}`,
@@ -199,7 +202,7 @@ var bodies = map[string]string{
 	"add-catalog":    `{"name":"acme","url":"none://git.example.com/a","token":"hunter2 x","username":"ci","ca":"","branch":"main"}`,
 	"update-source":  `{"paused":true}`,
 	"create-project": `{"name":"site","adopt":["blog"]}`,
-	"update-project": `{"protected":false,"add":["blog"],"remove":"blog","restore_config":false}`,
+	"update-project": `{"protected":false,"add":["blog"],"remove":"blog","title":"Shop","restore_config":false}`,
 	"approve-commit": `{"id":"4f2c9e1d8b7a"}`,
 	"plan-clone":     `{"from":"site","environment":"staging","inherit":["A"],"copy_data":true,"if_plan":"4f2c9e1d8b7a"}`,
 	"plan-promotion": `{"from":"site","to":"none","releases":{"web":1},"anyway":false}`,
@@ -210,7 +213,8 @@ var bodies = map[string]string{
 }
 
 // appRoutes maps the routes of a project to those of an app that take the same body.
-var appRoutes = strings.NewReplacer("create-project-app", "create-app", "change-project-config", "change-config", "project-access", "access",
+var appRoutes = strings.NewReplacer("create-project-app", "create-app", "create-project-service", "create-service",
+	"change-project-config", "change-config", "project-access", "access",
 	"project-source", "source", "project-review", "review")
 
 var labelName = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
@@ -296,6 +300,8 @@ func tamed(a *attack) string {
 		return "back to the default"
 	case strings.HasSuffix(key, "body.deploy_branch") && isText && cluster.ValidateBranch(text) == nil:
 		return "git knows such branches"
+	case strings.HasSuffix(key, ".worker") && a.value == "json true":
+		return "it is a truth value"
 	case strings.Contains(key, " body.build") || strings.Contains(key, " body.settings"):
 		return validSetting(a.field[strings.LastIndex(a.field, ".")+1:], a.value)
 	case key == "deploy header Paas-Settings" && strings.TrimSpace(text) == "":
@@ -373,7 +379,7 @@ func tamed(a *attack) string {
 		strings.HasPrefix(a.name, "list-app") && (a.field == "query name" || a.field == "query linked_to") ||
 		slices.Contains([]string{"list-nodes query zone", "list-nodes query label", "list-nodes query id"}, key)):
 		return "a filter may be any line of text"
-	case (key == "list-nodes query usage" || key == "list-all-volumes query app_gone") && text == "true":
+	case (key == "list-nodes query usage" || key == "list-all-volumes query app_gone" || key == "list-events query permanent") && text == "true":
 		return "it is a boolean"
 	case key == "scale body.changes[0].relative" && a.value == "json true":
 		return "it is a truth value"

@@ -94,7 +94,7 @@ func TestTheDashboardShowsHowFarTemplatesWereChecked(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
 		u := servertest.SignInToDashboard(servertest.NewHost(t))
 		page, err := servertest.ReadPage(u.Web, "https://"+u.Server.Addr().String()+"/new/template", "")
-		if err != nil || !strings.Contains(page, "Tested with Gitea") || !strings.Contains(page, "Not run; compared with") {
+		if err != nil || !strings.Contains(page, "Tested with Gitea") || !strings.Contains(page, "Untested; its plan matches") {
 			t.Errorf("%v\n%s", err, page)
 		}
 	})

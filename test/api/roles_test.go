@@ -55,6 +55,8 @@ developer app: apply-service promote set-reviews remove-reviews deploy-review ap
 developer app: adjust-process start-run stop-run run-job set-job remove-job copy connect link unlink scale-service
 developer app: reveal-service-url rotate-password change-standby upgrade-service back-up-volume copy-volume
 developer app: deploy-archive import-volume export-volume list-volume-files download-volume-file upload-volume-file download-backup
+developer app: list-tables read-rows query-database show-database-activity cancel-database-session start-update
+developer any: create-project-service
 viewer app: list-backups list-ports show-database-settings
 developer app: close-port close-udp-port
 operator cluster: open-port open-udp-port
@@ -74,7 +76,7 @@ owner app: set-access remove-access
 none public: healthz join check-join create-session finish-session ask-passkey use-passkey start-device get-device-token list-sign-in-ways begin-sign-in finish-sign-in
 none public: exchange-id-token
 owner cluster own: create-ci-rule add-ssh-key
-viewer any own: show-ssh create-visit
+viewer any own: show-ssh create-visit list-sites
 developer cluster: show-github-app list-github-repositories inspect-repository
 owner cluster: create-github-manifest create-github-app remove-github-app
 none once: login

@@ -57,7 +57,7 @@ func TestConfigChangesAreMadeTogether(t *testing.T) {
 	evaluate[string](s, `document.querySelector('[name="set.DATABASE_URL"]').value = ""`)
 	s.press("Review changes", "6 variables will change")
 	do(t, s.tab, chromedp.Click(`//dialog//button[contains(., "Apply")]`),
-		chromedp.WaitReady(`//main[.//h1[.="Environment variables"]]//h2[.="5 variables"]`))
+		chromedp.WaitReady(`//main[.//h1[starts-with(., "Variables of")]]//h2[.="5 variables"]`))
 	want := "ChangeConfig shop map[DATABASE_URL: EMPTY: LOG_LEVEL:debug TAXES:on WORKERS:4] [STRIPE_KEY]"
 	if !slices.Contains(s.Calls(), want) {
 		t.Errorf("no call %q in %q", want, s.Calls())

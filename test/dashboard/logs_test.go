@@ -61,7 +61,7 @@ func TestChartsShowValuesAndZoom(t *testing.T) {
 	}
 	point("pointerdown", 0.5)
 	point("pointermove", 0.6)
-	want := evaluate[string](s, `document.querySelector(".chart").dataset.values.split(",")[36]`) + "/s, "
+	want := evaluate[string](s, `document.querySelector(".chart").dataset.values.split(",")[36]`) + ", "
 	if got := evaluate[string](s, `document.querySelector(".chart .reading").textContent`); !strings.HasPrefix(got, want) {
 		t.Errorf("the pointer shows %q, want %q", got, want)
 	}

@@ -35,12 +35,19 @@ func showAccount(ctx context.Context, v *web.Visit) (*web.View, error) {
 		}
 	}
 	page := v.ClusterView("account", "Account", "/account")
+	if v.OnlyVisits() && v.Actor.Invited && p.Factors != nil && !p.Factors.ProviderOnly {
+		page.Template = "welcome"
+	}
 	page.Request, page.Body = "/v1/whoami", p
 	return page, nil
 }
 
 func changePassword(ctx context.Context, v *web.Visit) (string, error) {
-	return "/account?saved", v.API.ChangePassword(ctx,
+	to := "/account?saved"
+	if v.OnlyVisits() && v.Actor.Invited {
+		to = "/visit"
+	}
+	return to, v.API.ChangePassword(ctx,
 		api.ChangePassword{Old: cluster.Redacted(v.Request.PostFormValue("old")),
 			New: cluster.Redacted(v.Request.PostFormValue("new"))})
 }

@@ -183,6 +183,9 @@ func (h handler) renderLogin(w http.ResponseWriter, r *http.Request, status int,
 	page.Theme, page.Passkeys = web.ThemeOf(r), hasHostName(r)
 	if page.Login {
 		page.Provider = h.providerName(r)
+		if app := siteIn(page.To); app != "" {
+			page.Title += " to " + string(app)
+		}
 	}
 	h.Send(w, r, "login", "door", page, status)
 }

@@ -23,7 +23,9 @@ type usersPage struct {
 	Users         []userRow
 	Roles         []cluster.Role
 	Apps          []cluster.AppName
-	Link          *api.LoginLink // of a user that was just invited
+	Projects      []cluster.ProjectName
+	Scope         cluster.ProjectName // selected in the form at first
+	Link          *api.LoginLink      // of a user that was just invited
 	Name          cluster.UserName
 }
 
@@ -37,15 +39,14 @@ type userRow struct {
 
 // rightsScope describes where rights apply: "whole cluster", "blog, shop".
 func rightsScope(r cluster.Rights) string {
-	apps := slices.Sorted(maps.Keys(r.Apps))
-	if r.Role != cluster.RoleNone && len(apps) == 0 {
-		return "whole cluster"
-	}
 	var parts []string
 	if r.Role != cluster.RoleNone {
 		parts = append(parts, "whole cluster")
 	}
-	for _, app := range apps {
+	for _, project := range slices.Sorted(maps.Keys(r.Projects)) {
+		parts = append(parts, fmt.Sprintf("project %s as %s", project, r.Projects[project]))
+	}
+	for _, app := range slices.Sorted(maps.Keys(r.Apps)) {
 		parts = append(parts, fmt.Sprintf("%s as %s", app, r.Apps[app]))
 	}
 	return strings.Join(parts, ", ")
@@ -66,12 +67,11 @@ func showUsers(ctx context.Context, v *web.Visit) (*web.View, error) {
 func invite(ctx context.Context, v *web.Visit) (*web.View, error) {
 	name := cluster.UserName(strings.ToLower(strings.TrimSpace(v.Request.PostFormValue("name"))))
 	if v.Request.PostFormValue("role") != "" { // otherwise the user exists already
-		role, apps, err := rightsOf(v)
-		if err != nil {
-			return nil, err
+		in, err := readUser(v, name)
+		if err == nil {
+			_, err = v.API.CreateUser(ctx, in)
 		}
-		if _, err := v.API.CreateUser(ctx,
-			api.CreateUser{Name: name, FullName: v.Request.PostFormValue("full"), Role: role, Apps: apps}); err != nil {
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -160,6 +160,16 @@ func loadUsers(ctx context.Context, v *web.Visit) (*usersPage, error) {
 	for i := range apps {
 		p.Apps = append(p.Apps, apps[i].Name)
 	}
+	p.Scope = cluster.ProjectName(v.Request.URL.Query().Get("project"))
+	projects, err := v.API.Projects(ctx)
+	if web.IgnoreNotFound(err) != nil { // an older leader has no such route
+		return nil, err
+	}
+	for _, x := range projects {
+		if x.Review == nil {
+			p.Projects = append(p.Projects, x.Name)
+		}
+	}
 	if n := len(p.Users); n > 0 {
 		p.Heading = humanize.Capital(humanize.Count(n, "user", "users"))
 		p.Line = "Role changes take effect immediately, including for users who are signed in."
@@ -167,16 +177,20 @@ func loadUsers(ctx context.Context, v *web.Visit) (*usersPage, error) {
 	return p, nil
 }
 
-// rightsOf reads a role from a form, for one app or for everything.
-func rightsOf(v *web.Visit) (cluster.Role, map[cluster.AppName]cluster.Role, error) {
+// readUser reads a new user from a form. The role is for one app, one project or everything.
+func readUser(v *web.Visit, name cluster.UserName) (api.CreateUser, error) {
+	in := api.CreateUser{Name: name, FullName: v.Request.PostFormValue("full")}
 	var role cluster.Role
-	if err := role.UnmarshalText([]byte(v.Request.PostFormValue("role"))); err != nil {
-		return 0, nil, err
+	err := role.UnmarshalText([]byte(v.Request.PostFormValue("role")))
+	switch unit := cluster.UnitOfRepository(cluster.AppName(v.Request.PostFormValue("app"))); {
+	case unit.Project != "":
+		in.Projects = map[cluster.ProjectName]cluster.Role{unit.Project: role}
+	case unit.App != "":
+		in.Apps = map[cluster.AppName]cluster.Role{unit.App: role}
+	default:
+		in.Role = role
 	}
-	if app := cluster.AppName(v.Request.PostFormValue("app")); app != "" {
-		return cluster.RoleNone, map[cluster.AppName]cluster.Role{app: role}, nil
-	}
-	return role, nil, nil
+	return in, err
 }
 
 // linkView returns the list of users with the invitation link of one.

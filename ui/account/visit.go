@@ -2,9 +2,11 @@ package account
 
 import (
 	"net/http"
+	"net/url"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/ui/web"
 )
 
 // visitConfirmation is the form that confirms a sign-in at Host.
@@ -18,6 +20,10 @@ func (h handler) visitApp(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	q := r.URL.Query()
+	if len(q) == 0 {
+		h.visitOnlySite(w, r, v)
+		return
+	}
 	in := api.CreateVisit{App: cluster.AppName(q.Get("app")), URL: q.Get("url"), Browser: q.Get("browser")}
 	if r.Method == http.MethodPost {
 		if err := v.CheckForm(); err != nil {
@@ -36,7 +42,29 @@ func (h handler) visitApp(w http.ResponseWriter, r *http.Request) {
 			Confirm: &visitConfirmation{App: q.Get("app"), Host: made.Confirm, Action: "/visit?" + q.Encode(), Key: v.FormKey()}})
 		return
 	}
-	// After the sign-in form, the Content-Security-Policy would block a redirect to another origin.
-	w.Header().Set("Refresh", "0; url="+made.URL)
-	h.renderLogin(w, r, http.StatusOK, loginPage{Title: "Opening " + q.Get("app"), Continue: made.URL})
+	h.openSite(w, r, api.Site{App: in.App, URL: made.URL})
+}
+
+// visitOnlySite opens the user's site if there is exactly one. Otherwise the overview lists them.
+func (h handler) visitOnlySite(w http.ResponseWriter, r *http.Request, v *web.Visit) {
+	if sites, err := v.API.Sites(r.Context()); err == nil && len(sites) == 1 {
+		h.openSite(w, r, sites[0])
+		return
+	}
+	http.Redirect(w, r, "/", http.StatusSeeOther)
+}
+
+// openSite sends the browser to an app. After a form, the Content-Security-Policy would block a redirect to another origin.
+func (h handler) openSite(w http.ResponseWriter, r *http.Request, site api.Site) {
+	w.Header().Set("Refresh", "0; url="+site.URL)
+	h.renderLogin(w, r, http.StatusOK, loginPage{Title: "Opening " + string(site.App), Continue: site.URL})
+}
+
+// siteIn returns the app that a return URL leads to, or "".
+func siteIn(to string) cluster.AppName {
+	u, err := url.Parse(to)
+	if err != nil || u.Path != "/visit" || cluster.AppName(u.Query().Get("app")).Validate() != nil {
+		return ""
+	}
+	return cluster.AppName(u.Query().Get("app"))
 }

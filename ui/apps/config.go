@@ -181,7 +181,7 @@ func (p *configPage) describeOwn(ctx context.Context, v *web.Visit) ([]api.Confi
 	if err != nil {
 		return nil, err
 	}
-	p.Heading = "Environment variables"
+	p.Heading = "Variables of " + string(p.App.Name)
 	p.Line = "Type over a value to replace it, or reveal it to edit it. All changes create a single release."
 	if p.App.Current == 0 {
 		p.Line = "Values are hidden until you reveal them. They apply from the first release."

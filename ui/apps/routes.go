@@ -35,6 +35,7 @@ func Register(s *web.Site) {
 	s.Action("/apps/{app}/settings", changeSettings)
 	s.Action("/apps/{app}/updates", setUpdatePolicy)
 	s.Action("/apps/{app}/updates/check", checkImage)
+	s.Action("/apps/{app}/updates/start", startUpdate)
 	s.Action("/apps/{app}/rename", renameApp)
 	s.FormPage("/apps/{app}/traffic", changeTraffic)
 	s.FormPage("/apps/{app}/traffic/sign-in", changeSignIn)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -98,25 +97,12 @@ type appDestroyer interface {
 	DestroyApp(ctx context.Context, name, confirm cluster.AppName) error
 }
 
-// beginDestroy destroys an app. It returns when the server has refused, has finished, or will finish by itself. Before
-// the server decides, it may take a database's last backup.
+// beginDestroy destroys an app. Before the server decides, it may take a database's last backup.
 func beginDestroy(ctx context.Context, c appDestroyer, app cluster.AppName) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	done := make(chan error, 1)
-	go func() { done <- c.DestroyApp(ctx, app, app) }()
-	tick := time.NewTicker(web.ChangeWait)
-	defer tick.Stop()
-	for {
-		select {
-		case err := <-done:
-			return err
-		case <-tick.C:
-			if a, err := c.App(ctx, app); err == nil && a.Destroying {
-				return nil
-			}
-		}
-	}
+	return web.Begin(ctx, func(ctx context.Context) error { return c.DestroyApp(ctx, app, app) }, func() bool {
+		a, err := c.App(ctx, app)
+		return err == nil && a.Destroying
+	})
 }
 
 // settings returns the URL of the app's settings.

@@ -19,3 +19,8 @@ func checkImage(ctx context.Context, v *web.Visit) (string, error) {
 	_, err := v.API.CheckImage(ctx, v.AppName())
 	return settings(v), err
 }
+
+func startUpdate(ctx context.Context, v *web.Visit) (string, error) {
+	_, err := v.API.StartUpdate(ctx, v.AppName())
+	return settings(v), err
+}

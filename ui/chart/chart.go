@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,8 +18,7 @@ const sparkWidth, sparkHeight = 72, 20
 // Spark is a small chart: the path of its line, and of the area below it.
 type Spark struct{ Line, Area string }
 
-// SparkOf draws values on a scale from 0 to top, or to the highest value if that is more. Gaps repeat the previous
-// value.
+// SparkOf draws values on a scale from 0 to top, or to the highest value if that is more.
 func SparkOf(values []float64, top float64) Spark {
 	if len(values) < 2 {
 		return Spark{}
@@ -34,34 +32,30 @@ func SparkOf(values []float64, top float64) Spark {
 	return Spark{Line: line, Area: area}
 }
 
-// pathOf returns the SVG paths of a line and of the area below it, with 0 at the bottom. Both start at the first value.
+// pathOf returns the SVG paths of a line and of the area below it, with 0 at the bottom. Both have a gap for each NaN.
 func pathOf(values []float64, top, width, height float64) (line, area string) {
-	first := slices.IndexFunc(values, func(v float64) bool { return !math.IsNaN(v) })
-	if first < 0 {
-		return "", ""
-	}
-	var b strings.Builder
-	last := 0.0
 	x := func(i int) string { return Coordinate(float64(i) / float64(len(values)-1) * width) }
+	var points []string
 	for i, v := range values {
-		if i < first {
+		if math.IsNaN(v) {
 			continue
 		}
-		if math.IsNaN(v) {
-			v = last
-		}
-		last = v
 		y := height
 		if top > 0 {
 			y = height - 1 - v/top*(height-2)
 		}
-		b.WriteString(map[bool]string{true: "M", false: "L"}[i == first])
-		b.WriteString(x(i))
-		b.WriteByte(' ')
-		b.WriteString(Coordinate(y))
+		points = append(points, x(i)+" "+Coordinate(y))
+		if i+1 < len(values) && !math.IsNaN(values[i+1]) {
+			continue
+		}
+		part, bottom := "M"+strings.Join(points, "L"), Coordinate(height)
+		area += part + "L" + x(i) + " " + bottom + "L" + x(i+1-len(points)) + " " + bottom + "Z"
+		if len(points) == 1 {
+			part += "h0" // its round caps make a dot
+		}
+		line, points = line+part, nil
 	}
-	line, bottom := b.String(), Coordinate(height)
-	return line, line + "L" + x(len(values)-1) + " " + bottom + "L" + x(first) + " " + bottom + "Z"
+	return line, area
 }
 
 // Coordinate formats v for SVG, with at most one decimal.
@@ -103,8 +97,8 @@ type Chart struct {
 	Target *gridLine
 	// The script shows one of Values, which are separated by commas, for the time under the pointer. Start is the Unix
 	// time of the first, and Step is in seconds.
-	Start, Step  int64
-	Values, Unit string
+	Start, Step int64
+	Values      string
 	// Zoom is the page that shows a period of this chart; "" if there is none.
 	Zoom string
 }
@@ -117,7 +111,7 @@ type gridLine struct {
 
 // Metric describes a chart.
 type Metric struct {
-	// Unit is appended to numbers. Class is the CSS class of the line: "area", "hot" or "red".
+	// Unit is that of the query; see scaleOf. Class is the CSS class of the line: "area", "hot" or "red".
 	Title, Unit, Class string
 	// Query is in PromQL, with WINDOW for the time over which a rate is taken.
 	Query string
@@ -127,7 +121,7 @@ type Metric struct {
 
 // Of draws the first of the series.
 func Of(m Metric, all []api.Series, t Axis) Chart {
-	c := Chart{Title: m.Title, Class: m.Class, Unit: m.Unit, Start: t.Start.Unix(), Step: int64(t.Step.Seconds())}
+	c := Chart{Title: m.Title, Class: m.Class, Start: t.Start.Unix(), Step: int64(t.Step.Seconds())}
 	values := []float64{}
 	if len(all) > 0 {
 		values = ValuesOf(all[0], t.Start, t.Step, t.Points)
@@ -137,50 +131,29 @@ func Of(m Metric, all []api.Series, t Axis) Chart {
 		if math.IsNaN(v) {
 			continue
 		}
-		highest, measured, texts[i] = max(highest, v), true, amount(v)
+		highest, measured, texts[i] = max(highest, v), true, withUnit(v, m.Unit)
 		if i >= t.Points-2 { // the newest value may not have arrived yet
-			c.Last, c.Now = v, amount(v)+m.Unit
+			c.Last, c.Now = v, texts[i]
 		}
 	}
 	if !measured {
 		c.Summary = m.Title + ": no data"
 		return c
 	}
-	top := roundUp(max(highest, m.Target))
+	factor, unit := scaleOf(max(highest, m.Target), m.Unit)
+	top := roundUp(max(highest, m.Target)*factor) / factor
 	y := func(v float64) string { return Coordinate(chartBottom - v/top*(chartBottom-chartTop)) }
 	line, area := pathOf(values, top, 1000, 100)
 	if c.Line = line; m.Class == "area" {
 		c.Area = area
 	}
-	c.Summary = fmt.Sprintf("%s: maximum %s%s, now %s", m.Title, amount(highest), m.Unit, cmp.Or(c.Now, "nothing"))
-	c.Levels = []gridLine{{y(0), "0"}, {y(top / 2), amount(top / 2)}, {y(top), amount(top) + m.Unit}}
+	c.Summary = fmt.Sprintf("%s: maximum %s, now %s", m.Title, withUnit(highest, m.Unit), cmp.Or(c.Now, "nothing"))
+	c.Levels = []gridLine{{y(0), "0"}, {y(top / 2), amount(top * factor / 2)}, {y(top), amount(top*factor) + unit}}
 	if m.Target > 0 {
-		c.Target = &gridLine{y(m.Target), "target " + amount(m.Target) + m.Unit}
+		c.Target = &gridLine{y(m.Target), "target " + withUnit(m.Target, m.Unit)}
 	}
 	c.Values, c.Times = strings.Join(texts, ","), Ticks(t.Start.In(cmp.Or(t.Zone, time.UTC)), t.End())
 	return c
-}
-
-// roundUp returns the next round number for the top of a scale.
-func roundUp(v float64) float64 {
-	if v <= 0 {
-		return 1
-	}
-	unit := math.Pow(10, math.Floor(math.Log10(v)))
-	for _, f := range []float64{1, 2, 4, 5, 10} {
-		if v <= f*unit {
-			return f * unit
-		}
-	}
-	return v
-}
-
-// amount formats v with three significant digits: "0.25", "12.5", "1340".
-func amount(v float64) string {
-	if v >= 100 {
-		return strconv.FormatFloat(v, 'f', 0, 64)
-	}
-	return strconv.FormatFloat(v, 'g', 3, 64)
 }
 
 // Newest returns the last value of s, or 0 if it has none.

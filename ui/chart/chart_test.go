@@ -13,8 +13,19 @@ import (
 	"paas/cluster"
 )
 
-// The time before an app existed is a gap, not a line at 0.
-func TestChartsBeginWithTheFirstValue(t *testing.T) {
+func TestValuesGetAReadableUnit(t *testing.T) {
+	for _, c := range []struct {
+		value      float64
+		unit, want string
+	}{{40000, " ms", "40 s"}, {180, " ms", "180 ms"}, {300000, " ms", "5 min"}, {0.00869, "/s", "0.52/min"}, {0, "/s", "0/s"},
+		{12.34, "/s", "12.3/s"}, {3072, " MiB", "3 GiB"}, {0.00001, "%", "< 0.01%"}} {
+		if got := withUnit(c.value, c.unit); got != c.want {
+			t.Errorf("%v%s: got %s, want %s", c.value, c.unit, got, c.want)
+		}
+	}
+}
+
+func TestChartsHaveAGapWithoutData(t *testing.T) {
 	gap := math.NaN()
 	for name, c := range map[string]struct {
 		values     []float64
@@ -22,7 +33,8 @@ func TestChartsBeginWithTheFirstValue(t *testing.T) {
 	}{
 		"whole":    {[]float64{0, 10, 10}, "M0 99L50 1L100 1", "M0 99L50 1L100 1L100 100L0 100Z"},
 		"a young":  {[]float64{gap, 10, 10}, "M50 1L100 1", "M50 1L100 1L100 100L50 100Z"},
-		"a hole":   {[]float64{10, gap, 0}, "M0 1L50 1L100 99", "M0 1L50 1L100 99L100 100L0 100Z"},
+		"a hole":   {[]float64{10, gap, 0}, "M0 1h0M100 99h0", "M0 1L0 100L0 100ZM100 99L100 100L100 100Z"},
+		"an end":   {[]float64{10, 10, gap}, "M0 1L50 1", "M0 1L50 1L50 100L0 100Z"},
 		"no value": {[]float64{gap, gap, gap}, "", ""},
 	} {
 		if line, area := pathOf(c.values, 10, 100, 100); line != c.line || area != c.area {

@@ -37,7 +37,7 @@ func showTemplates(ctx context.Context, v *web.Visit) (*web.View, error) {
 		p.Catalog.Values = append(p.Catalog.Values, string(c.Name))
 	}
 	p.Templates, p.Pager = page.Items, web.PagerOf(v, "templates", page)
-	return v.ClusterView("new-template", "Templates", "/").With("paas templates", p), nil
+	return view(ctx, v, "new-template", "Templates", "paas templates", p)
 }
 
 type catalogsPage struct {

@@ -17,18 +17,34 @@ import (
 
 // form returns the handler of a page whose form needs no data.
 func form(template, title, command string) web.PageFunc {
-	return web.Needs("create-app", func(_ context.Context, v *web.Visit) (*web.View, error) {
-		return v.ClusterView(template, title, "/").With(command, fixes.Fields{Prebuilt: true}), nil
+	return web.Needs("create-app", func(ctx context.Context, v *web.Visit) (*web.View, error) {
+		return view(ctx, v, template, title, command, fixes.Fields{Prebuilt: true})
 	})
 }
 
+// view returns the page of a form, in the project of the URL if it has one.
+func view(ctx context.Context, v *web.Visit, template, title, command string, body any) (*web.View, error) {
+	page, err := v.NewView(ctx, template, title, "/")
+	if err != nil {
+		return nil, err
+	}
+	return page.With(command, body), nil
+}
+
 func createEmpty(ctx context.Context, v *web.Visit) (string, error) {
-	a, err := v.API.CreateApp(ctx, api.CreateApp{Name: cluster.AppName(v.Form().Text("name"))})
+	name := v.Form().Text("name")
+	if v.ProjectName() != "" {
+		name = cmp.Or(name, "web")
+	}
+	a, err := v.API.CreateApp(ctx, api.CreateApp{Name: v.NewAppName(name), Project: v.ProjectName()})
 	if err != nil {
 		return "", err
 	}
 	return "/apps/" + string(a.Name), nil
 }
+
+// usePrefix marks the option of a form that links an existing database. Other options are kinds.
+const usePrefix = "use:"
 
 // newApp is an app that a form describes.
 type newApp struct {
@@ -38,13 +54,19 @@ type newApp struct {
 	settings api.DeploySettings
 	// databases are the kinds of databases to create and link.
 	databases []string
+	// existing are databases to link.
+	existing []cluster.AppName
 	// keep is set if the app must outlive a failed attempt.
 	keep bool
 }
 
 // readApp reads the fields that all forms for an app share. An empty name is derived from a URL or an image reference.
-func readApp(f *web.Form, from string) (newApp, error) {
-	a := newApp{name: cluster.AppName(cmp.Or(f.Text("name"), nameOf(from)))}
+func readApp(v *web.Visit, f *web.Form, from string) (newApp, error) {
+	derived := nameOf(from)
+	if derived == string(v.ProjectName()) && derived != "" { // the name of the app begins with it anyway
+		derived = string(cluster.BuildSettings{Worker: f.Checked("worker")}.Process())
+	}
+	a := newApp{name: v.NewAppName(cmp.Or(f.Text("name"), derived))}
 	if err := a.name.Validate(); err != nil {
 		return a, err
 	}
@@ -52,14 +74,26 @@ func readApp(f *web.Form, from string) (newApp, error) {
 	if a.config, err = f.Variables(); err != nil {
 		return a, err
 	}
-	a.folder, a.databases = f.Text("folder"), strings.Fields(f.Text("sql")+" "+f.Text("documents")+" "+f.Text("cache"))
-	for _, kind := range a.databases {
+	a.folder = f.Text("folder")
+	for _, kind := range strings.Fields(f.Text("sql") + " " + f.Text("documents") + " " + f.Text("cache")) {
+		if name, exists := strings.CutPrefix(kind, usePrefix); exists {
+			db, err := v.API.App(v.Request.Context(), cluster.AppName(name))
+			if err == nil {
+				err = db.IsService()
+			}
+			if err != nil {
+				return a, err
+			}
+			a.existing, kind = append(a.existing, db.Name), db.Service.Kind
+		} else {
+			a.databases = append(a.databases, kind)
+		}
 		recipe, err := services.Find(kind)
 		if err != nil {
 			return a, err
 		}
 		if a.config[recipe.Variable] != "" {
-			return a, cluster.Invalid("link", "%s is set twice", recipe.Variable).Because("the new %s database sets it", services.Title(kind)).
+			return a, cluster.Invalid("link", "%s is set twice", recipe.Variable).Because("the %s database sets it", services.Title(kind)).
 				WithHint("remove the variable, or add no such database")
 		}
 	}
@@ -81,10 +115,11 @@ func nameOf(from string) string {
 // create creates the app with its config. It accepts an app that the same user left empty in an earlier attempt, because
 // developers may not delete apps.
 func (n newApp) create(ctx context.Context, v *web.Visit) (created bool, err error) {
-	_, err = v.API.CreateApp(ctx, api.CreateApp{Name: n.name})
+	_, err = v.API.CreateApp(ctx, api.CreateApp{Name: n.name, Project: v.ProjectName()})
 	if created = err == nil; cluster.KindOf(err) == cluster.KindConflict {
 		if a, other := v.API.App(ctx, n.name); other == nil && a.CreatedBy == v.Actor.Name && a.Latest == 0 &&
-			(a.Source == nil || a.Source.Paused) && a.Service == nil && a.Project == nil && !health.Building(a) {
+			(a.Source == nil || a.Source.Paused) && a.Service == nil && a.Summary().Project == v.ProjectName() &&
+			(a.Project == nil || a.Project.Adopted) && !health.Building(a) {
 			err = nil
 		}
 	}
@@ -118,28 +153,28 @@ func (n newApp) deploy(ctx context.Context, v *web.Visit, step api.TaskStep, pre
 	return to, err
 }
 
-// databaseSteps returns the steps for the databases that no earlier attempt has linked. It avoids the names of other apps,
-// and those of deleted databases whose data is kept.
+// databaseSteps returns the steps for the databases that no earlier attempt has linked.
 func (n newApp) databaseSteps(ctx context.Context, v *web.Visit) (steps []api.TaskStep, err error) {
-	if len(n.databases) == 0 {
+	if len(n.databases)+len(n.existing) == 0 {
 		return nil, nil
 	}
 	a, noApp := v.API.App(ctx, n.name)
 	apps, noApps := v.AppSummaries(ctx, api.AppQuery{})
-	kept, err := v.API.ListVolumes(ctx, api.VolumeQuery{AppGone: true})
+	taken, err := v.TakenNames(ctx)
 	if err := cmp.Or(noApp, noApps, err); err != nil {
 		return nil, err
 	}
-	taken := func(name cluster.AppName) bool {
-		return slices.ContainsFunc(apps, func(o api.AppSummary) bool { return o.Name == name }) ||
-			slices.ContainsFunc(kept.Items, func(x api.VolumeInfo) bool { return x.App == name })
+	for _, name := range n.existing {
+		if _, linked := a.LinkTo(name); !linked {
+			steps = append(steps, api.TaskStep{App: n.name, Link: &api.CreateLink{To: name}})
+		}
 	}
 	for _, kind := range n.databases {
 		if !slices.ContainsFunc(apps, func(o api.AppSummary) bool {
 			_, linked := a.LinkTo(o.Name)
 			return linked && o.Service != nil && o.Service.Kind == kind
 		}) {
-			steps = append(steps, fixes.AddDatabase(n.name, kind, services.NameFor(n.name, kind, taken))...)
+			steps = append(steps, fixes.AddDatabase(a, kind, services.NameFor(n.name, kind, taken))...)
 		}
 	}
 	return steps, nil
@@ -148,7 +183,7 @@ func (n newApp) databaseSteps(ctx context.Context, v *web.Visit) (steps []api.Ta
 func fromImage(ctx context.Context, v *web.Visit) (string, error) {
 	f := v.Form()
 	image := f.Text("image")
-	n, err := readApp(f, image)
+	n, err := readApp(v, f, image)
 	if err := cmp.Or(cluster.ValidateImageRef(image), err); err != nil {
 		return "", err
 	}
@@ -170,7 +205,7 @@ func registryOf(image string) string {
 }
 
 func fromSample(ctx context.Context, v *web.Visit) (string, error) {
-	n, err := readApp(v.Form(), "hello")
+	n, err := readApp(v, v.Form(), "hello")
 	if err != nil {
 		return "", err
 	}

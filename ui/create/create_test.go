@@ -27,7 +27,7 @@ func TestNamesAndRegistriesAreDerived(t *testing.T) {
 func TestRefusedPlansHaveNoButton(t *testing.T) {
 	for _, plan := range []*api.ProjectPlan{{Refusals: []api.PlanNote{{Service: "web", Text: "needs the host"}}},
 		{Verdict: &api.PlanVerdict{Unplaced: []cluster.Unplaced{{App: "p-web", Type: "web", Slot: 1}}}}} {
-		if c := confirmationOf(plan); c.Button != "" || c.Again == "" || !strings.Contains(fmt.Sprint(c.Text, c.Changes), "web") {
+		if c := confirmationOf(plan); c.Button != "" || !strings.Contains(fmt.Sprint(c.Text, c.Changes), "web") {
 			t.Errorf("got %+v", c)
 		}
 	}

@@ -40,7 +40,7 @@ type gitPage struct {
 
 func showGit(ctx context.Context, v *web.Visit) (*web.View, error) {
 	app, err := v.API.GitHubApp(ctx)
-	if web.IgnoreNotFound(err) != nil {
+	if web.IgnoreNotFound(err) != nil && cluster.KindOf(err) != cluster.KindForbidden { // a role in a project does not cover it
 		return nil, err
 	}
 	p := &gitPage{GitHubApp: err == nil && app != nil}
@@ -51,7 +51,7 @@ func showGit(ctx context.Context, v *web.Visit) (*web.View, error) {
 			p.Unlisted = "GitHub did not list the App's repositories. You can still enter a URL."
 		}
 	}
-	return v.ClusterView("new-git", "New app", "/").With("paas source set URL", p), nil
+	return view(ctx, v, "new-git", "New app", "paas source set URL", p)
 }
 
 // readSource reads the repository of the form. One from the list uses the GitHub App.
@@ -100,7 +100,7 @@ func inspectGit(ctx context.Context, v *web.Visit) (*web.View, error) {
 	suggested := strings.Join(found.Databases, " ")
 	for _, kind := range found.Databases {
 		if f.Text("suggested") != suggested { // otherwise the user has already chosen
-			typed.Set(cmp.Or(map[string]string{"valkey": "cache", "mongodb": "documents"}[kind], "sql"), kind)
+			typed.Set(cmp.Or(map[string]string{"valkey": "cache", "mongodb": "documents"}[kind], "sql"), optionFor(page, kind, in.URL))
 		}
 		if recipe, err := services.Find(kind); err == nil {
 			delete(found.Variables, recipe.Variable)
@@ -117,6 +117,20 @@ func inspectGit(ctx context.Context, v *web.Visit) (*web.View, error) {
 	p.Found, p.Kept["suggested"] = found, suggested
 	page.Refill = typed
 	return page, nil
+}
+
+// optionFor returns the option to suggest for a kind of database. That is an existing one only if an app of the same repository
+// uses it, because the migrations of other code could damage its data.
+func optionFor(page *web.View, kind, url string) string {
+	for _, name := range page.Databases(kind) {
+		if slices.ContainsFunc(page.Project.Apps, func(a api.AppInfo) bool {
+			_, linked := a.LinkTo(name)
+			return linked && a.Source != nil && a.Source.URL == url
+		}) {
+			return usePrefix + string(name)
+		}
+	}
+	return kind
 }
 
 // fromGit keeps the token of an inspected repository in the form if the deployment is refused.
@@ -143,7 +157,7 @@ func deployGit(ctx context.Context, v *web.Visit) (string, error) {
 	f := v.Form()
 	f.MergeVariables()
 	in := readSource(v, f)
-	n, err := readApp(f, in.URL)
+	n, err := readApp(v, f, in.URL)
 	if err != nil {
 		return "", err
 	}

@@ -25,8 +25,10 @@ type projectForm struct {
 	Stored *api.ProjectFile
 }
 
-func readProject(f *web.Form) projectForm {
-	return projectForm{Template: f.Text("template"), Compose: f.Verbatim("compose"), Name: f.Text("name"), Env: f.Text("env"),
+func readProject(v *web.Visit) projectForm {
+	f := v.Form()
+	return projectForm{Template: f.Text("template"), Compose: f.Verbatim("compose"),
+		Name: cmp.Or(string(v.ProjectName()), f.Text("name")), Env: f.Text("env"),
 		Domain: f.Text("domain"), AllowUnset: f.Text("allow_unset"), PathsAsVolumes: f.Text("paths_as_volumes"),
 		Managed: f.Text("managed_databases")}
 }
@@ -50,22 +52,22 @@ func (p projectForm) fields() map[string]string {
 
 // showProject shows the form for a template or a Compose file. It also takes the form back from the plan.
 func showProject(ctx context.Context, v *web.Visit) (*web.View, error) {
-	p := readProject(v.Form())
+	p := readProject(v)
 	p.Template = cmp.Or(v.Request.PathValue("template"), p.Template)
 	if prefix := v.Request.PathValue("catalog"); prefix != "" {
 		p.Template = prefix + "/" + p.Template
 	}
 	if p.Template == "" {
-		return v.ClusterView("new-project", "Compose file", "/").With("paas plan", p), nil
+		return view(ctx, v, "new-project", "Compose file", "paas apply --dry-run", p)
 	}
 	if err := p.findTemplate(ctx, v); err != nil {
 		return nil, err
 	}
-	line := "paas plan --template " + p.Template
+	line := "paas apply --dry-run --template " + p.Template
 	if p.Found.Reason != "" {
 		line = "paas templates"
 	}
-	return v.ClusterView("new-project", p.Template, "/").With(line, p), nil
+	return view(ctx, v, "new-project", p.Template, line, p)
 }
 
 // projectLoader translates one project per user at a time. That bounds the memory which a user's pasted files take,
@@ -119,6 +121,11 @@ func (l *projectLoader) plan(ctx context.Context, v *web.Visit, p *projectForm) 
 	if err := v.Need("plan-project", ""); err != nil { // before any YAML is parsed
 		return nil, nil, err
 	}
+	if v.ProjectName() != "" && p.Stored == nil {
+		if err := checkUnused(ctx, v, v.ProjectName()); err != nil {
+			return nil, nil, err
+		}
+	}
 	if err := p.findTemplate(ctx, v); err != nil {
 		return nil, nil, err
 	}
@@ -139,7 +146,7 @@ func (l *projectLoader) plan(ctx context.Context, v *web.Visit, p *projectForm) 
 
 // askProject shows the plan. Its form carries the project, so nothing is stored until it is applied.
 func (l *projectLoader) askProject(ctx context.Context, v *web.Visit) (*web.View, error) {
-	p := readProject(v.Form())
+	p := readProject(v)
 	_, plan, err := l.plan(ctx, v, &p)
 	if err != nil {
 		return nil, err
@@ -147,19 +154,27 @@ func (l *projectLoader) askProject(ctx context.Context, v *web.Visit) (*web.View
 	c := confirmationOf(plan)
 	c.Fields = p.fields()
 	c.Fields["plan"] = plan.ID
-	return web.Confirm(v.ClusterView("", "Plan", "/"), c, "paas plan"), nil
+	c.Action, c.Again, c.Back = v.NewPath()+"/compose/apply", v.NewPath()+"/compose", v.NewPath()
+	page, err := v.NewView(ctx, "", "Plan", "/")
+	if err != nil {
+		return nil, err
+	}
+	line := "paas apply --dry-run"
+	if p.Template != "" {
+		line += " --template " + p.Template
+	}
+	return web.Confirm(page, c, line), nil
 }
 
 // confirmationOf describes a plan. It has no button if the plan cannot be applied.
 func confirmationOf(plan *api.ProjectPlan) *web.Confirmation {
-	c := &web.Confirmation{Question: fmt.Sprintf("Apply project %s?", plan.Project), Action: "/new/compose/apply",
-		Again: "/new/compose", Button: "Apply", Keep: "Cancel", Back: "/new"}
+	c := &web.Confirmation{Question: fmt.Sprintf("Apply project %s?", plan.Project), Button: "Apply", Keep: "Cancel"}
 	c.ShowPlan(plan)
 	return c
 }
 
 func (l *projectLoader) applyProject(ctx context.Context, v *web.Visit) (string, error) {
-	return l.apply(ctx, v, new(readProject(v.Form())))
+	return l.apply(ctx, v, new(readProject(v)))
 }
 
 // apply starts the task that applies the plan which the form names.

@@ -16,7 +16,7 @@ type storedPage struct {
 }
 
 func storedView(v *web.Visit, info *api.ProjectInfo, p storedPage) *web.View {
-	return v.ProjectView(info, "stored-file", "Compose file", "/file").With("paas plan -p "+string(info.Name), p)
+	return v.ProjectView(info, "stored-file", "Compose file", "/file").With("paas apply --dry-run -p "+string(info.Name), p)
 }
 
 func showStored(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -69,7 +69,7 @@ func (l *projectLoader) askStored(ctx context.Context, v *web.Visit) (*web.View,
 	c := confirmationOf(plan)
 	c.Action, c.Again, c.Back = v.UnitPath("/file/apply"), v.UnitPath("/file"), v.UnitPath("")
 	c.Fields = map[string]string{"compose": p.Compose, "env": p.Env, "plan": plan.ID}
-	return web.Confirm(v.ProjectView(info, "", "Plan", "/file"), c, "paas plan -p "+p.Name), nil
+	return web.Confirm(v.ProjectView(info, "", "Plan", "/file"), c, "paas apply --dry-run -p "+p.Name), nil
 }
 
 func (l *projectLoader) applyStored(ctx context.Context, v *web.Visit) (string, error) {

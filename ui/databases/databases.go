@@ -103,6 +103,9 @@ func showNew(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
+	if project := v.ProjectName(); project != "" {
+		all = slices.DeleteFunc(all, func(a api.AppSummary) bool { return a.Project != project })
+	}
 	p := &newPage{Plans: services.AllPlans(), Apps: linkable(v, all), App: cluster.AppName(v.Request.URL.Query().Get("app")),
 		Disks: v.OfferedDisks(ctx)}
 	if p.App != "" {
@@ -122,7 +125,11 @@ func showNew(ctx context.Context, v *web.Visit) (*web.View, error) {
 		rank := func(engine string) int { return -strings.Index(engine, "postgres") }
 		return cmp.Compare(rank(a), rank(b))
 	})
-	return v.ClusterView("database-new", "New database", "/databases").With("paas databases create postgres NAME", p), nil
+	page, err := v.NewView(ctx, "database-new", "New database", "/databases")
+	if err != nil {
+		return nil, err
+	}
+	return page.With("paas databases create postgres NAME", p), nil
 }
 
 // linkable returns the apps that the user may link to a database.
@@ -137,14 +144,24 @@ func linkable(v *web.Visit, all []api.AppSummary) (names []cluster.AppName) {
 
 func create(ctx context.Context, v *web.Visit) (string, error) {
 	f := v.Form()
-	in := api.CreateService{Name: cluster.AppName(f.Text("name")), Plan: f.Text("plan"), Standby: f.Text("standby") != "",
-		Sync: f.Text("standby") == api.StandbySync, Cache: f.Checked("cache"), Reuse: f.Checked("reuse"),
+	in := api.CreateService{Name: v.NewAppName(f.Text("name")), InProject: v.ProjectName(), Plan: f.Text("plan"),
+		Standby: f.Text("standby") != "",
+		Sync:    f.Text("standby") == api.StandbySync, Cache: f.Checked("cache"), Reuse: f.Checked("reuse"),
 		Extensions: v.Request.PostForm["extension"]}
 	in.Kind, in.Version, _ = strings.Cut(f.Text("engine"), " ")
 	in.Node, in.Disk = v.ChosenDisk()
+	if in.Name == "" && in.InProject != "" {
+		taken, err := v.TakenNames(ctx)
+		if err != nil {
+			return "", err
+		}
+		in.Name = services.NameFor(cluster.AppName(cluster.Slug(string(in.InProject))), in.Kind, taken)
+	}
 	steps := []api.TaskStep{{Database: &in}}
-	if app := cluster.AppName(f.Text("app")); app != "" {
-		steps = append(steps, api.TaskStep{App: app, Link: &api.CreateLink{To: in.Name}})
+	for _, app := range v.Request.PostForm["app"] {
+		if app != "" {
+			steps = append(steps, api.TaskStep{App: cluster.AppName(app), Link: &api.CreateLink{To: in.Name}})
+		}
 	}
 	return v.StartTask(ctx, nil, steps...)
 }

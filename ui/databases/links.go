@@ -35,7 +35,7 @@ func showLinks(ctx context.Context, v *web.Visit) (*web.View, error) {
 			apps = append(apps, o)
 		}
 	}
-	return v.AppView(a, "links", "Databases", "/databases").With("paas link "+string(a.Name)+" DATABASE", &linksPage{a, append(databases, apps...)}), nil
+	return v.AppView(a, "links", "Databases", "/databases").With("paas links add "+string(a.Name)+" DATABASE", &linksPage{a, append(databases, apps...)}), nil
 }
 
 // linkOf reads the form of either end of a link.
@@ -66,7 +66,7 @@ func askLink(ctx context.Context, v *web.Visit) (*web.View, error) {
 		Fields: map[string]string{"app": string(app), "to": string(in.To), "variable": in.Variable, "replace": v.Form().Text("replace"),
 			"databases": v.Form().Text("databases"), "pool": v.Form().Text("pool")}}
 	c.ShowPreview(preview)
-	return web.Confirm(v.AppView(a, "", "Link", "/databases"), c, fmt.Sprintf("paas link %s %s", app, in.To)), nil
+	return web.Confirm(v.AppView(a, "", "Link", "/databases"), c, fmt.Sprintf("paas links add %s %s", app, in.To)), nil
 }
 
 func link(ctx context.Context, v *web.Visit) (string, error) {
@@ -91,7 +91,7 @@ func askUnlink(ctx context.Context, v *web.Visit) (*web.View, error) {
 	c := &web.Confirmation{Question: fmt.Sprintf("Unlink %s from %s?", a.Name, to), Text: []string{"No data is deleted."},
 		Action: v.Request.URL.EscapedPath(), Button: "Unlink", Keep: "Cancel", Back: v.AppPath("/databases"), Risky: true}
 	c.ShowPreview(preview)
-	return web.Confirm(v.AppView(a, "", "Unlink", "/databases"), c, fmt.Sprintf("paas unlink %s %s", a.Name, to)), nil
+	return web.Confirm(v.AppView(a, "", "Unlink", "/databases"), c, fmt.Sprintf("paas links remove %s %s", a.Name, to)), nil
 }
 
 func unlink(ctx context.Context, v *web.Visit) (string, error) {
@@ -147,7 +147,7 @@ func showConnect(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if p.Ports, err = v.API.Ports(ctx, a.Name); err != nil {
 		return nil, err
 	}
-	return v.AppView(a, "connect", "Connect", "/connect").With("paas link APP "+string(a.Name), p), nil
+	return v.AppView(a, "connect", "Connect", "/connect").With("paas links add APP "+string(a.Name), p), nil
 }
 
 func revealURL(ctx context.Context, v *web.Visit) (*web.View, error) {

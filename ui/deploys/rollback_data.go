@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -80,7 +81,7 @@ func askDataRollback(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	data := web.Changes{Title: "Data"}
-	for _, line := range p.Data.Lines() {
+	for _, line := range p.Data.LinesWith(func(t time.Time) string { return t.In(v.Zone()).Format(time.DateTime + " MST") }) {
 		data.Lines = append(data.Lines, web.Change{Sign: line.Sign, Text: line.Text})
 	}
 	c := &web.Confirmation{Question: fmt.Sprintf("Roll back %s and its data to %s?", a.Name, in.To), Button: "Roll back code and data",

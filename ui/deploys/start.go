@@ -1,6 +1,7 @@
 package deploys
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -15,6 +16,8 @@ type startPage struct {
 	App *api.AppInfo
 	// Others are the apps whose current release the user may promote.
 	Others []api.AppSummary
+	// URL is that of the Git source of the app or its project, or "".
+	URL string
 }
 
 // Rehearses reports whether the app may have a database to rehearse on.
@@ -32,7 +35,39 @@ func showStart(ctx context.Context, v *web.Visit) (*web.View, error) {
 	others := slices.DeleteFunc(all, func(o api.AppSummary) bool {
 		return o.Name == a.Name || o.Current == 0 || o.Service != nil || !v.May("promote", o.Name)
 	})
-	return v.AppView(a, "start", "Deploy", "/deploys").With("paas deploy -a "+string(a.Name), &startPage{a, others}), nil
+	p := &startPage{App: a, Others: others}
+	if a.Project != nil {
+		p.followProject(ctx, v)
+	}
+	if a.Source != nil {
+		p.URL = a.Source.URL
+	}
+	return v.AppView(a, "start", "Deploy", "/deploys").With("paas deploy -a "+string(a.Name), p), nil
+}
+
+// followProject offers the Git source of the app's project, or of the same service in another environment, and that service's
+// release first. It ignores errors, because the user may have a role only in the app.
+func (p *startPage) followProject(ctx context.Context, v *web.Visit) {
+	member := p.App.Project
+	project, err := v.API.Project(ctx, member.Name)
+	if err != nil {
+		return
+	}
+	if !member.Adopted {
+		p.URL = project.Repository
+	}
+	for _, environment := range project.Family {
+		for _, s := range environment.Services {
+			i := slices.IndexFunc(p.Others, func(o api.AppSummary) bool { return o.Name == s.App.Name })
+			if s.Service != member.Service || i < 0 {
+				continue
+			}
+			p.Others = slices.Insert(slices.Delete(p.Others, i, i+1), 0, s.App)
+			if other, err := v.API.App(ctx, s.App.Name); err == nil && other.Source != nil {
+				p.URL = cmp.Or(p.URL, other.Source.URL)
+			}
+		}
+	}
 }
 
 func start(_ context.Context, v *web.Visit) (api.TaskStep, error) { return stepOf(v, "") }

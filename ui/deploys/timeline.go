@@ -41,12 +41,15 @@ func (p *deployPage) draw(d *deploy, list *api.ProcessList, now time.Time) {
 	}
 	p.Axis = elapsedAxis(whole)
 	if b := d.Build; b != nil {
-		class, until := "", b.FinishedAt
-		if until.IsZero() {
-			class, until = "live", now
+		class, started := "", b.CreatedAt.Add(b.Waited)
+		if b.FinishedAt.IsZero() {
+			class = "live"
 		}
-		p.Bars = append(p.Bars, bar{Name: "Build", Parts: []barSegment{stretch(class, b.CreatedAt, b.FinishedAt)},
-			Note: format.Elapsed(until.Sub(b.CreatedAt))})
+		if b.Waited > 0 {
+			p.Bars = append(p.Bars, bar{Name: "Queue", Parts: []barSegment{stretch("", b.CreatedAt, started)}, Note: format.Elapsed(b.Waited)})
+		}
+		p.Bars = append(p.Bars, bar{Name: "Build", Parts: []barSegment{stretch(class, started, b.FinishedAt)},
+			Note: format.Elapsed(b.Duration(now))})
 	}
 	r := d.Rollout
 	if r == nil {

@@ -97,7 +97,7 @@ func applyFix(ctx context.Context, v *web.Visit) (string, error) {
 	var steps []api.TaskStep
 	f := d.Fixes[i]
 	if f.Kind == api.FixDatabase {
-		steps = AddDatabase(a.Name, f.Engine, f.Database)
+		steps = AddDatabase(a, f.Engine, f.Database)
 	}
 	retry := &api.Rollback{To: d.Release, Again: true, Port: f.Port, MemoryBytes: f.MemoryBytes}
 	preview, err := v.API.Preview(ctx, a.Name, api.PreviewRequest{Rollback: retry})
@@ -113,9 +113,14 @@ func applyFix(ctx context.Context, v *web.Visit) (string, error) {
 	return v.StartTask(ctx, preview.Warnings, steps...)
 }
 
-// AddDatabase returns the steps that create a database and link an app to it.
-func AddDatabase(app cluster.AppName, kind string, name cluster.AppName) []api.TaskStep {
-	return []api.TaskStep{{Database: &api.CreateService{Kind: kind, Name: name}}, {App: app, Link: &api.CreateLink{To: name}}}
+// AddDatabase returns the steps that create a database and link an app to it. The database joins the app's project, unless a
+// Compose file defines the app.
+func AddDatabase(a *api.AppInfo, kind string, name cluster.AppName) []api.TaskStep {
+	in := &api.CreateService{Kind: kind, Name: name}
+	if a.Project != nil && a.Project.Adopted {
+		in.InProject = a.Project.Name
+	}
+	return []api.TaskStep{{Database: in}, {App: a.Name, Link: &api.CreateLink{To: name}}}
 }
 
 // rebuildStep returns the step that builds the code again that has just failed, or else the code that runs. It never takes

@@ -29,6 +29,9 @@ func ReadFields(f *web.Form, shown Fields) (s api.DeploySettings, err error) {
 	}
 	s.BuildChange = api.BuildChange{StartCommand: changed("command", shown.StartCommand),
 		BuildCommand: changed("build-command", shown.BuildCommand), Dockerfile: changed("dockerfile", shown.Dockerfile)}
+	if worker := f.Checked("worker"); f.Has("command") && worker != shown.Worker {
+		s.Worker = &worker
+	}
 	if port := f.Int("port", "Port"); port != shown.Port {
 		s.Port = cmp.Or(port, cluster.DefaultPort)
 	}
@@ -43,14 +46,17 @@ func ReadFields(f *web.Form, shown Fields) (s api.DeploySettings, err error) {
 	return s, cmp.Or(f.Err(), s.Validate())
 }
 
-// Save stores the settings of an app without a build. Those of the web process make a release if the app has one.
+// Save stores the settings of an app without a build. Those of the process make a release if the app has one.
 func Save(ctx context.Context, v *web.Visit, app cluster.AppName, folder string, s api.DeploySettings) (res *api.DeployResult, err error) {
 	process := api.AdjustProcess{Port: s.Port, MemoryBytes: s.MemoryBytes}
 	if s.CheckPath != "" {
 		process.Check = &api.AdjustCheck{Path: s.CheckPath}
 	}
 	if _, err = cluster.ParseFolder(folder); err == nil && process != (api.AdjustProcess{}) {
-		res, err = v.API.AdjustProcess(ctx, app, cluster.ProcessWeb, process)
+		var a *api.AppInfo
+		if a, err = v.API.App(ctx, app); err == nil {
+			res, err = v.API.AdjustProcess(ctx, app, s.Apply(a.OwnBuildSettings()).Process(), process)
+		}
 	}
 	if err == nil {
 		_, err = v.API.UpdateApp(ctx, app, api.UpdateApp{Folder: &folder, Build: &s.BuildChange})
@@ -69,9 +75,10 @@ type settingsPage struct {
 
 // fieldsOf returns the settings that were made for an app, without those that its source has or paas has detected.
 func fieldsOf(a *api.AppInfo) Fields {
-	m := a.Manual[cluster.ProcessWeb]
+	t := a.OwnBuildSettings().Process()
+	m := a.Manual[t]
 	if a.Current != 0 && a.Release != nil {
-		m = *cmp.Or(a.Release.Processes[cluster.ProcessWeb].Manual, &cluster.ManualSettings{})
+		m = *cmp.Or(a.Release.Processes[t].Manual, &cluster.ManualSettings{})
 	}
 	return Fields{BuildSettings: a.OwnBuildSettings(), Port: m.Port, MemoryMiB: m.MemoryBytes >> 20, CheckPath: cmp.Or(m.Check, &cluster.Check{}).Path}
 }

@@ -85,7 +85,9 @@ func Of(a *api.AppInfo) Summary {
 	case api.AppIsFailingWrites:
 		s.Sentence = humanize.Capital(strings.TrimSuffix(a.WriteError, ".")) + "."
 	case api.AppIsNotResponding:
-		s.Sentence = fmt.Sprintf("None of its %s is healthy.", replicas)
+		if s.Sentence = fmt.Sprintf("None of its %s is healthy.", replicas); a.Wanted == 1 {
+			s.Sentence = "Its replica is not healthy."
+		}
 		if a.Hung > 0 {
 			s.Sentence = "It accepts requests, but does not respond to them."
 		}

@@ -87,7 +87,7 @@ func Sentence(err error) string {
 	if !errors.As(err, &e) {
 		return "Something went wrong. See the server's log for details."
 	}
-	return Capital(e.Error()) + "."
+	return Capital(strings.TrimSuffix(e.Error(), ".")) + "."
 }
 
 // ShortCommit abbreviates a commit hash.
@@ -96,6 +96,7 @@ func ShortCommit(hash string) string { return hash[:min(7, len(hash))] }
 // Initials returns one or two letters for a user's avatar.
 func Initials(name string) string {
 	var out []rune
+	name, _, _ = strings.Cut(name, "@")
 	for _, word := range strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
 		r, _ := utf8.DecodeRuneInString(word)
 		if out = append(out, unicode.ToUpper(r)); len(out) == 2 {

@@ -90,7 +90,7 @@ func showRuns(ctx context.Context, v *web.Visit) (*web.View, error) {
 		}))
 	}
 	page := v.AppView(a, "runs", "One-off jobs", "/runs")
-	page.Command, page.Request, page.Body = "paas runs -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/runs", p
+	page.Command, page.Request, page.Body = "paas jobs runs -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/runs", p
 	return page, nil
 }
 

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"paas/api/mesh"
-	"paas/cluster"
 	"paas/cluster/logline"
 	"paas/internal/wait"
 	"paas/ui/web"
@@ -32,16 +31,16 @@ const (
 	feedLines, feedNotices = linesShown - feedNotices - 1, 49
 )
 
-// followLogs streams new lines as HTML list items. Without a filter they come from the replicas, otherwise from the
-// stored logs.
+// followLogs streams new lines as HTML list items. Those of one app without a filter come from its replicas, and all
+// others from the stored logs.
 func (h handler) followLogs(w http.ResponseWriter, r *http.Request) {
 	v, err := h.Authenticate(r)
 	if err != nil {
 		http.Error(w, "sign in first", http.StatusUnauthorized)
 		return
 	}
-	app, s := cluster.AppName(r.PathValue("app")), SearchOf(r.URL.Query())
-	q, err := s.Request(app, v.Now, 0) // all lines, so that the feed can count the dropped ones
+	s := SearchOf(r.URL.Query())
+	q, err := requestOf(r.Context(), v, s, 0) // all lines, so that the feed can count the dropped ones
 	if err != nil {
 		http.Error(w, "the search is not valid", http.StatusUnprocessableEntity)
 		return
@@ -58,20 +57,19 @@ func (h handler) followLogs(w http.ResponseWriter, r *http.Request) {
 	})
 	send := func(l mesh.LogLine) error {
 		if l.At.After(since.Add(-lateLines)) { // the script skips duplicates
-			l.App = app
-			f.add(l)
+			f.add(labelled(l, q, v.ProjectName()))
 		}
 		return nil
 	}
-	if s.needsStore() {
+	if s.needsStore() || len(q.Apps) > 1 {
 		err = followSearch(ctx, v, q, since, send)
 	} else {
-		err = v.API.Logs(ctx, mesh.LogsRequest{App: app, Follow: true, Lines: linesShown, Instance: q.Instance, Type: q.Process}, send)
+		err = v.API.Logs(ctx, mesh.LogsRequest{App: q.Apps[0], Follow: true, Lines: linesShown, Instance: q.Instance, Type: q.Process}, send)
 	}
 	close(f.more)
 	writing.Wait()
 	if err != nil && !errors.Is(err, context.Canceled) {
-		h.Log.Debug("log stream closed", "app", string(app), "err", err)
+		h.Log.Debug("log stream closed", "app", string(q.Apps[0]), "err", err)
 	}
 }
 
@@ -87,7 +85,7 @@ func followSearch(ctx context.Context, v *web.Visit, q logline.Search, since tim
 		q.Since = since.Add(-late)
 		found := 0
 		err := v.API.SearchOutput(ctx, q, func(l mesh.LogLine) error {
-			key := l.At.String() + l.Instance + l.Text
+			key := l.At.String() + string(l.App) + l.Instance + l.Text
 			if _, again := shown[key]; again {
 				return nil
 			}

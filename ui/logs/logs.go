@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"time"
@@ -12,6 +13,8 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/format"
+	"paas/cluster/logline"
 	"paas/ui/chart"
 	"paas/ui/web"
 )
@@ -24,7 +27,7 @@ const (
 )
 
 type logsPage struct {
-	App       *api.AppInfo
+	web.Subject
 	Search    Search
 	Period    chart.Period
 	Processes []string
@@ -37,40 +40,53 @@ type logsPage struct {
 	Problem *cluster.Error
 }
 
+// processesOf returns the choices of the process filter, which include the chosen one. a is nil for a project.
+func processesOf(a *api.AppInfo, chosen string) (all []string) {
+	if a != nil && a.Release != nil {
+		all = append(format.Strings(slices.Collect(maps.Keys(a.Release.Processes))), string(OneOffs))
+		slices.Sort(all)
+	}
+	if chosen != "" && !slices.Contains(all, chosen) {
+		all = append(all, chosen)
+	}
+	return all
+}
+
+// load reads the lines of q, from the replicas if the servers store none.
+func (p *logsPage) load(ctx context.Context, v *web.Visit, q logline.Search) error {
+	err := v.API.SearchOutput(ctx, q, func(l mesh.LogLine) error {
+		if len(p.Lines) < linesShown { // a query with pipes is not limited
+			p.Lines = append(p.Lines, RowOf(labelled(l, q, p.Unit.Project), p.Search.At))
+		}
+		return nil
+	})
+	if cluster.KindOf(err) != cluster.KindUnavailable && !web.IsNotFound(err) || len(q.Apps) > 1 {
+		return err
+	}
+	p.Kept = false
+	return v.API.Logs(ctx, mesh.LogsRequest{App: q.Apps[0], Lines: linesShown}, func(l mesh.LogLine) error {
+		p.Lines = append(p.Lines[max(0, len(p.Lines)-linesShown+1):], RowOf(labelled(l, q, ""), p.Search.At))
+		return nil
+	})
+}
+
 func showLogs(ctx context.Context, v *web.Visit) (*web.View, error) {
-	a, err := v.App(ctx)
+	subject, err := v.Subject(ctx)
 	if err != nil {
 		return nil, err
 	}
 	s := SearchOf(v.Request.URL.Query())
-	p := &logsPage{App: a, Search: s, Period: v.Period(), Kept: true,
-		Download: fmt.Sprintf("/apps/%s/logs/download?%s", a.Name, s.Query())}
-	if a.Release != nil {
-		for t := range a.Release.Processes { // sorted below
-			p.Processes = append(p.Processes, string(t))
-		}
-		p.Processes = append(p.Processes, string(OneOffs))
-		slices.Sort(p.Processes)
-	}
-	if s.Process != "" && !slices.Contains(p.Processes, s.Process) {
-		p.Processes = append(p.Processes, s.Process)
-	}
-	add := func(l mesh.LogLine) error {
-		if l.App = a.Name; len(p.Lines) < linesShown { // a query with pipes is not limited
-			p.Lines = append(p.Lines, RowOf(l, s.At))
-		}
-		return nil
-	}
-	q, err := s.Request(a.Name, v.Now, linesShown)
+	p := &logsPage{Subject: subject, Search: s, Period: v.Period(), Kept: true, Processes: processesOf(subject.App, s.Process),
+		Download: fmt.Sprintf("%s/logs/download?%s", subject.Unit.Page(), s.Query())}
+	page := v.SubjectView(subject, "logs", "Logs", "/logs")
+	apps, err := appsOf(subject, s)
+	var q logline.Search
 	if err == nil {
-		err = v.API.SearchOutput(ctx, q, add)
+		q, err = s.Request(apps, v.Now, linesShown)
+		page.Command = logsCommand(q, p.Period)
 	}
-	if cluster.KindOf(err) == cluster.KindUnavailable || web.IsNotFound(err) { // the servers store no logs: read the replicas' own
-		p.Kept, err = false, v.API.Logs(ctx, mesh.LogsRequest{App: a.Name, Lines: linesShown}, func(l mesh.LogLine) error {
-			l.App = a.Name
-			p.Lines = append(p.Lines[max(0, len(p.Lines)-linesShown+1):], RowOf(l, s.At))
-			return nil
-		})
+	if err == nil {
+		err = p.load(ctx, v, q)
 	}
 	if e, ours := errors.AsType[*cluster.Error](err); ours && e.Kind == cluster.KindInvalid {
 		p.Problem = e
@@ -79,11 +95,11 @@ func showLogs(ctx context.Context, v *web.Visit) (*web.View, error) {
 	}
 	p.Whole = len(p.Lines) < linesShown
 	if computed := len(p.Lines) > 0 && p.Lines[0].ID == ""; s.At == "" && !p.Period.Fixed && p.Problem == nil && !computed {
-		p.Follow = fmt.Sprintf("/apps/%s/logs/follow?%s", a.Name, s.Query())
+		p.Follow = fmt.Sprintf("%s/logs/follow?%s", subject.Unit.Page(), s.Query())
 	}
-	page := v.AppView(a, "logs", "Logs", "/logs")
-	page.Command = logsCommand(q, p.Period)
-	page.Request, page.Body = "/v1/apps/"+string(a.Name)+"/logs", p
+	if page.Body = p; subject.App != nil {
+		page.Request = "/v1" + page.Here
+	}
 	return page, nil
 }
 
@@ -94,8 +110,7 @@ func (h handler) saveLogs(w http.ResponseWriter, r *http.Request) {
 		h.Fail(w, r, v, err)
 		return
 	}
-	app, s := cluster.AppName(r.PathValue("app")), SearchOf(r.URL.Query())
-	q, err := s.Request(app, v.Now, linesSaved)
+	q, err := requestOf(r.Context(), v, SearchOf(r.URL.Query()), linesSaved)
 	if err != nil {
 		h.Fail(w, r, v, err)
 		return
@@ -105,8 +120,9 @@ func (h handler) saveLogs(w http.ResponseWriter, r *http.Request) {
 		if !begun {
 			begun = true
 			w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-			w.Header().Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", string(app)+".log"))
+			w.Header().Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", v.Unit().Name()+".log"))
 		}
+		l = labelled(l, q, v.ProjectName())
 		_, err := fmt.Fprintf(w, "%s %s %s\n", l.At.UTC().Format(time.RFC3339Nano), cmp.Or(l.Instance, l.Source), l.Text)
 		return err
 	})

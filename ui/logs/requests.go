@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -49,10 +50,28 @@ type request struct {
 	Logs string
 }
 
+const (
+	// idPattern matches a segment of a path that names one record: a number, a UUID or a hash.
+	idPattern = `(?:[0-9]+|[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}|[0-9a-fA-F]{16,})`
+	// idSegment stands for such a segment.
+	idSegment = "/:id"
+)
+
+// groupPaths returns the LogsQL pipes that replace the IDs in paths. It takes two, because adjacent IDs share a slash.
+func groupPaths() string {
+	return strings.Repeat(fmt.Sprintf(" | replace_regexp (%q, %q) at path", "/"+idPattern+"([/.]|$)", idSegment+"${1}"), 2)
+}
+
 // filter returns the LogsQL filter of the page. A path that ends in * is a prefix.
 func (p *requestsPage) filter() string {
 	filter := statusFilters[p.Status]
-	if prefix, wild := strings.CutSuffix(p.Path, "*"); wild {
+	if prefix, wild := strings.CutSuffix(p.Path, "*"); strings.Contains(prefix, idSegment) {
+		pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(prefix), idSegment, "/(?::id|"+idPattern+")")
+		if !wild {
+			pattern += "$"
+		}
+		filter += " path:~" + strconv.Quote(pattern)
+	} else if wild {
 		filter += " path:=" + strconv.Quote(prefix) + "*"
 	} else if p.Path != "" {
 		filter += " path:=" + strconv.Quote(p.Path)
@@ -87,7 +106,7 @@ func showRequests(ctx context.Context, v *web.Visit) (*web.View, error) {
 		order, groupOrder = "_time", "requests"
 	}
 	groups.Query = fmt.Sprintf("%s | stats by (method, path, status) count() requests, quantile(0.95, ms) p95, max(ms) slowest "+
-		"| sort by (%s desc) limit %d", p.filter(), groupOrder, requestsShown)
+		"| sort by (%s desc) limit %d", p.filter()+groupPaths(), groupOrder, requestsShown)
 	single.Query = fmt.Sprintf("%s | sort by (%s desc) limit %d", p.filter(), order, requestsShown)
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return v.API.SearchOutput(ctx, groups, p.addGroup) })

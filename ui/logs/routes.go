@@ -21,9 +21,11 @@ func Register(s *web.Site) {
 	s.FormPage("/drains/{drain}/test", testDrain)
 	s.Page("/drains/{drain}/remove", web.Needs("remove-drain", askRemoveDrain))
 	s.Action("/drains/{drain}/remove", removeDrain)
-	s.Page("/apps/{app}/logs", web.Needs("read-logs", showLogs))
-	s.Handle("GET /apps/{app}/logs/follow", h.followLogs)
-	s.Handle("GET /apps/{app}/logs/download", h.saveLogs)
+	for _, unit := range web.UnitPatterns() {
+		s.Page(unit+"/logs", web.Needs("read-logs", showLogs))
+		s.Handle("GET "+unit+"/logs/follow", h.followLogs)
+		s.Handle("GET "+unit+"/logs/download", h.saveLogs)
+	}
 	s.Page("/apps/{app}/drains", showAppDrains)
 	s.Page("/apps/{app}/requests", web.Needs("read-logs", showRequests))
 }

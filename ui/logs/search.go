@@ -24,20 +24,21 @@ type Search struct {
 	Source, Level, Process, Release, Since string
 	Field                                  string // NAME=VALUE
 	At                                     string // the line that a link points to
+	App                                    string // limits the logs of a project
 }
 
 // SearchOf reads the search from the query of a URL.
 func SearchOf(q url.Values) Search {
 	get := func(name string) string { return strings.TrimSpace(q.Get(name)) }
 	return Search{Words: get("q"), Mode: get("mode"), Source: get("source"), Level: get("level"), Process: get("process"),
-		Release: get("release"), Field: get("field"), Since: cmp.Or(get("since"), "1h"), At: get("at")}
+		Release: get("release"), Field: get("field"), Since: cmp.Or(get("since"), "1h"), At: get("at"), App: get("app")}
 }
 
 // Query encodes s as a URL query.
 func (s Search) Query() string {
 	q := url.Values{}
 	for k, v := range map[string]string{"q": s.Words, "mode": s.Mode, "source": s.Source, "level": s.Level, "process": s.Process,
-		"release": s.Release, "field": s.Field, "since": s.Since, "at": s.At} {
+		"release": s.Release, "field": s.Field, "since": s.Since, "at": s.At, "app": s.App} {
 		if v != "" {
 			q.Set(k, v)
 		}
@@ -49,9 +50,9 @@ func (s Search) Query() string {
 func (s Search) needsStore() bool { return s.Words+s.Source+s.Level+s.Release+s.Field != "" }
 
 // Request converts s to an API request.
-func (s Search) Request(app cluster.AppName, now time.Time, last int) (q logline.Search, err error) {
+func (s Search) Request(apps []cluster.AppName, now time.Time, last int) (q logline.Search, err error) {
 	period := chart.PeriodOf(s.Since, now)
-	q = logline.Search{Apps: []cluster.AppName{app}, Level: s.Level, Since: period.From, Last: last}
+	q = logline.Search{Apps: apps, Level: s.Level, Since: period.From, Last: last}
 	if period.Fixed {
 		q.Until = period.To
 	}
@@ -102,7 +103,7 @@ func (s Search) textFilters() (grep, query string, err error) {
 
 // logsCommand returns the command that makes the same search.
 func logsCommand(q logline.Search, period chart.Period) string {
-	command := fmt.Sprintf("paas logs -a %s %s", q.Apps[0], period.Flags())
+	command := fmt.Sprintf("paas logs -a %s %s", strings.Join(format.Strings(q.Apps), ","), period.Flags())
 	for _, source := range q.Sources {
 		command += " --source " + string(source)
 	}

@@ -190,6 +190,7 @@ type nodePage struct {
 	Node     *api.NodeDetail
 	Card     nodeCard
 	Replicas []nodeReplica
+	history
 }
 
 type nodeReplica struct {
@@ -211,6 +212,7 @@ func showNode(ctx context.Context, v *web.Visit) (*web.View, error) {
 		n.Usage = listed.Items[0].Usage
 	}
 	p := &nodePage{Node: n, Card: cardOf(&n.NodeInfo, v.Now)}
+	p.history = loadHistory(ctx, v, &n.NodeInfo)
 	p.Card.Alone, p.Card.ShowRoles = true, v.Status.Nodes > 1
 	for _, r := range n.Replicas {
 		p.Replicas = append(p.Replicas, nodeReplica{r, health.OfReplica(&r.AllocationInfo), health.ReplicaState(&r.AllocationInfo)})

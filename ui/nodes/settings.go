@@ -65,7 +65,7 @@ func showSettings(ctx context.Context, v *web.Visit) (*web.View, error) {
 // entryText describes how visitors reach the routers. e may be nil.
 func entryText(e *api.Entry) string {
 	if e == nil || e.Kind == api.EntryNone {
-		return "With several routers, either setting leads visitors away from one that is lost."
+		return "If a server fails, its visitors need a way to the others. Use a floating address on one network, or else DNS records."
 	}
 	text := humanize.Capital(e.Text) + "."
 	for _, problem := range e.Problems {

@@ -2,24 +2,34 @@ package projects
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/metric"
+	"paas/ui/chart"
 	"paas/ui/health"
+	"paas/ui/humanize"
 	"paas/ui/web"
 )
 
 // cardRows limits the services, and the environments, of a card.
 const cardRows = 8
 
+// maxNamed limits the apps that one request names.
+const maxNamed = 100
+
 // Card is the data of the template "project-cards": a project with its services and environments.
 type Card struct {
 	Name            cluster.ProjectName
+	Title           string
 	Condition       health.Condition
 	Protected, Held bool
 	Services        []CardRow
 	Environments    []web.Environment
+	// URL and Host are those of its first public service, if it has one.
+	URL, Host string
 	// MoreServices and MoreEnvironments count those that the card omits.
 	MoreServices, MoreEnvironments int
 }
@@ -30,6 +40,10 @@ type CardRow struct {
 	Name, Tag string
 	Condition health.Condition
 	Nested    bool
+	// Kind, Release and Rate are set by Describe. Rate is in requests per second, and "" for a private service.
+	Kind    string
+	Release cluster.ReleaseVersion
+	Rate    string
 }
 
 // Cards returns a card for each project, those that need attention first. An environment has its own only if the user
@@ -49,7 +63,7 @@ func Cards(all []api.ProjectSummary, apps []api.AppSummary) (cards []Card) {
 	}
 	for _, p := range all {
 		if !visible[p.Parent] {
-			c := Card{Name: p.Name, Condition: health.ConditionOf(p.Health), Protected: p.Protected, Held: p.Held}
+			c := Card{Name: p.Name, Title: p.DisplayName(), Condition: health.ConditionOf(p.Health), Protected: p.Protected, Held: p.Held}
 			c.Services, c.MoreServices = crop(rowsOf(p.Services, children))
 			c.Environments, c.MoreEnvironments = crop(environments[p.Name])
 			cards = append(cards, c)
@@ -57,6 +71,55 @@ func Cards(all []api.ProjectSummary, apps []api.AppSummary) (cards []Card) {
 	}
 	slices.SortStableFunc(cards, func(a, b Card) int { return cmp.Compare(a.rank(), b.rank()) })
 	return cards
+}
+
+// Describe adds the URLs, the releases and the traffic to cards. They work without those, so it ignores errors.
+func Describe(ctx context.Context, v *web.Visit, cards []Card) {
+	names := AppsOf(cards)
+	if names == nil {
+		return
+	}
+	apps, rates := map[cluster.AppName]*api.AppInfo{}, map[cluster.AppName]float64{}
+	for some := range slices.Chunk(names, maxNamed) {
+		listed, _ := v.API.ListApps(ctx, api.AppQuery{Names: some})
+		for i, a := range listed.Items {
+			apps[a.Name] = &listed.Items[i]
+		}
+		now := v.Now.Truncate(metric.SampleInterval)
+		all, _ := v.Metrics(ctx, api.MetricsQuery{Query: `sum by (app) (rate(paas_router_requests_total{` + selectorOf(some) + `}[2m]))`,
+			Start: now, End: now, Step: metric.SampleInterval})
+		for _, s := range all {
+			rates[cluster.AppName(s.Labels["app"])] = chart.Newest(s)
+		}
+	}
+	for i := range cards {
+		for j, row := range cards[i].Services {
+			if a := apps[row.App]; a != nil {
+				cards[i].describe(j, a, rates[row.App])
+			}
+		}
+	}
+}
+
+func (c *Card) describe(i int, a *api.AppInfo, rate float64) {
+	row, host := &c.Services[i], publicHost(a)
+	if row.Kind = kindOf(a); a.Service == nil {
+		row.Release = a.Current
+	}
+	if host != "" {
+		row.Rate = humanize.Rate(rate)
+	}
+	if c.URL == "" && host != "" && !row.Nested {
+		c.Host, c.URL = health.Site(a)
+	}
+}
+
+// kindOf returns the engine of a database, or how an app was built. It is "" if that is not known.
+func kindOf(a *api.AppInfo) string {
+	if a.Service != nil {
+		return a.Service.Kind
+	}
+	return a.Method
 }
 
 // rank orders cards. A rollout does not count, so that cards stay in place during one.

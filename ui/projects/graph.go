@@ -17,11 +17,14 @@ type node struct {
 	Condition               health.Condition
 	Status                  string
 	X, Y                    int
+	// Badge is the engine or the build method of a service, and Volumes are drawn inside its box.
+	Badge   string
+	Volumes []*node
 	// next are the nodes that this one uses.
 	next []*node
 }
 
-// graphOf draws domains to their services, and services to the apps and volumes that they use.
+// graphOf draws domains to their services, and services to the apps that they use.
 func graphOf(f *facts) graph {
 	var domains, services []*node
 	byApp, byService := map[cluster.AppName]*node{}, map[string]*node{}
@@ -49,15 +52,31 @@ func graphOf(f *facts) graph {
 	}
 	for _, v := range f.Volumes {
 		n := volumeNode(v, slices.Concat(f.volumes...))
-		byApp[v.App].use(n)
+		byApp[v.App].mount(n)
 		for _, guest := range v.Shared {
-			if user := byApp[guest.Guest]; user != nil {
-				user.use(n)
-			}
+			byApp[guest.Guest].mount(n)
 		}
 	}
 	slices.Reverse(services) // they are in the order of their releases, in which those that others use come first
 	return layOut(domains, services)
+}
+
+// mount adds a volume. n may be nil.
+func (n *node) mount(volume *node) {
+	if n != nil && !slices.Contains(n.Volumes, volume) {
+		n.Volumes = append(n.Volumes, volume)
+	}
+}
+
+// Height returns the height of the box.
+func (n *node) Height() int { return boxHeight + volumeHeight*len(n.Volumes) }
+
+// Uses returns the names of the nodes that its edges lead to.
+func (n *node) Uses() (names []string) {
+	for _, to := range n.next {
+		names = append(names, to.Name)
+	}
+	return names
 }
 
 // use adds an edge. to may be nil.
@@ -70,7 +89,7 @@ func (n *node) use(to *node) {
 func serviceNode(a *api.AppInfo) *node {
 	s := health.Of(a)
 	n := &node{ID: "app-" + string(a.Name), Kind: "service", Name: a.Project.Service, Address: "/apps/" + string(a.Name),
-		Condition: s.Condition, Status: cmp.Or(s.Note, s.Condition.Word())}
+		Condition: s.Condition, Status: cmp.Or(s.Note, s.Condition.Word()), Badge: kindOf(a)}
 	if a.Service != nil {
 		n.Status += fmt.Sprintf(" · %s %s", a.Service.Kind, a.Service.Version)
 	} else if a.Current != 0 {
@@ -147,6 +166,8 @@ func volumeNode(v cluster.Volume, details []api.VolumeInfo) *node {
 	case v.Process == "":
 		n.Status = "not attached"
 	}
-	n.Status += " · volume"
+	if info.Service { // its name repeats the engine
+		n.Name = "data"
+	}
 	return n
 }

@@ -15,7 +15,7 @@ func TestBoxesNeverOverlapAndEdgesLeadRight(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var all []*node
 		for i := range rapid.IntRange(1, 12).Draw(t, "services") {
-			all = append(all, &node{ID: fmt.Sprint(i)})
+			all = append(all, &node{ID: fmt.Sprint(i), Volumes: make([]*node, rapid.IntRange(0, 2).Draw(t, "volumes"))})
 		}
 		pick := func() *node { return all[rapid.IntRange(0, len(all)-1).Draw(t, "service")] }
 		for range rapid.IntRange(0, 30).Draw(t, "edges") { // with cycles
@@ -23,8 +23,8 @@ func TestBoxesNeverOverlapAndEdgesLeadRight(t *testing.T) {
 		}
 		g, edges := layOut([]*node{{ID: "domain", next: []*node{pick()}}}, all), 0
 		for i, a := range g.Nodes {
-			overlaps := func(b *node) bool { return a.X == b.X && a.Y < b.Y+boxHeight && b.Y < a.Y+boxHeight }
-			if edges += len(a.next); slices.ContainsFunc(g.Nodes[:i], overlaps) || a.Y < 0 || a.X+boxWidth > g.Width || a.Y+boxHeight > g.Height {
+			overlaps := func(b *node) bool { return a.X == b.X && a.Y < b.Y+b.Height() && b.Y < a.Y+a.Height() }
+			if edges += len(a.next); slices.ContainsFunc(g.Nodes[:i], overlaps) || a.Y < 0 || a.X+boxWidth > g.Width || a.Y+a.Height() > g.Height {
 				t.Errorf("box %s at %d,%d overlaps another or the border", a.ID, a.X, a.Y)
 			}
 			if slices.ContainsFunc(a.next, func(to *node) bool { return to.X <= a.X }) {
@@ -52,11 +52,14 @@ func TestTheGraphOmitsTheLinksThatAllServicesHave(t *testing.T) {
 		for _, to := range n.next {
 			got = append(got, n.Name+" → "+to.Name)
 		}
-		if n.Kind == "domain" || n.Kind == "volume" {
+		for _, v := range n.Volumes {
+			got = append(got, n.Name+" has "+v.Name+": "+v.Status)
+		}
+		if n.Kind == "domain" {
 			got = append(got, n.Status)
 		}
 	}
-	if want := []string{"shop.test → web", "needs a DNS record", "web → db", "web → mail", "db → data", "node down · volume"}; !slices.Equal(got, want) {
+	if want := []string{"shop.test → web", "needs a DNS record", "web → db", "web → mail", "db has data: node down"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

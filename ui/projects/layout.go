@@ -9,6 +9,8 @@ import (
 const (
 	boxWidth, boxHeight = 184, 56
 	columnWidth, rowGap = boxWidth + 48, 16
+	// volumeHeight is what each volume adds to a box.
+	volumeHeight = 26
 	// laneHeight is the room of an edge that passes a column.
 	laneHeight = 8
 )
@@ -23,6 +25,11 @@ type graph struct {
 
 // Shrinks reports whether the graph stays readable when a desktop scales it to fit. A wider one scrolls.
 func (g graph) Shrinks() bool { return g.Width <= 5*columnWidth }
+
+// List returns the nodes by column, for a screen that is too narrow for the drawing.
+func (g graph) List() []*node {
+	return slices.SortedStableFunc(slices.Values(g.Nodes), func(a, b *node) int { return a.X - b.X })
+}
 
 // layout places each node in a column to the right of all that use it.
 type layout struct {
@@ -87,7 +94,7 @@ func (l *layout) place(n *node, y int) {
 		return
 	}
 	column := l.column[n]
-	n.X, n.Y, l.placed[n] = column*columnWidth, l.reserve(column, y, boxHeight), true
+	n.X, n.Y, l.placed[n] = column*columnWidth, l.reserve(column, y, n.Height()), true
 	l.Nodes, l.Width = append(l.Nodes, n), max(l.Width, n.X+boxWidth)
 	next := slices.Clone(n.next)
 	slices.SortStableFunc(next, func(a, b *node) int { return l.column[a] - l.column[b] }) // long edges pass below

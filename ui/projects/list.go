@@ -30,6 +30,7 @@ func showList(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
+	Describe(ctx, v, listed.Items)
 	page := v.ClusterView("projects", "Projects", "/").With("paas projects", listPage{listed.Items, web.PagerOf(v, "projects", listed)})
 	page.Request, page.Watch = "/v1/projects", AppsOf(listed.Items)
 	return page, nil

@@ -47,8 +47,8 @@ type serviceRow struct {
 	*api.AppInfo
 	Summary health.Summary
 	Cells   health.Cells
-	// Host is "" unless the app serves public requests.
-	Host string
+	// Host is "" unless the app serves public requests, at the URL Site.
+	Host, Site string
 }
 
 func showProject(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -95,7 +95,8 @@ func pageOf(f *facts) *projectPage {
 	for i := range f.Apps {
 		a := &f.Apps[i]
 		s := health.Of(a)
-		p.Services = append(p.Services, serviceRow{a, s, health.CellsOf(a.Healthy, a.Wanted, s.Condition), publicHost(a)})
+		_, site := health.Site(a)
+		p.Services = append(p.Services, serviceRow{a, s, health.CellsOf(a.Healthy, a.Wanted, s.Condition), publicHost(a), site})
 		switch s.Condition {
 		case health.Changing:
 			changing++
@@ -106,30 +107,28 @@ func pageOf(f *facts) *projectPage {
 		}
 	}
 	slices.SortStableFunc(p.Attention, func(a, b attentionItem) int { return a.Condition.Urgency() - b.Condition.Urgency() })
-	switch {
+	switch name := f.DisplayName(); {
 	case len(f.Apps) == 0:
-		p.Heading = string(f.Name) + " has no services yet"
+		p.Heading = name + " has no services yet"
 	case troubled > 0:
-		p.Heading = fmt.Sprintf("%s: %s attention", f.Name, humanize.Count(troubled, "service needs", "services need"))
+		p.Heading = fmt.Sprintf("%s: %s attention", name, humanize.Count(troubled, "service needs", "services need"))
 	case changing > 0:
-		p.Heading = fmt.Sprintf("%s: %s changing", f.Name, humanize.Count(changing, "service is", "services are"))
+		p.Heading = fmt.Sprintf("%s: %s changing", name, humanize.Count(changing, "service is", "services are"))
 	case f.Health == api.AppOff:
-		p.Heading = string(f.Name) + " is not running"
+		p.Heading = name + " is not running"
 	default:
-		p.Heading = string(f.Name) + " is healthy"
+		p.Heading = name + " is healthy"
 	}
 	return p
 }
 
 // publicHost returns the host of an app's URL, or "" if it serves no public requests.
 func publicHost(a *api.AppInfo) string {
-	if a.Release == nil || a.Service != nil || a.Private() {
+	if !a.Serves() {
 		return ""
 	}
-	if _, serves := a.Release.Processes[cluster.ProcessWeb]; !serves {
-		return ""
-	}
-	_, host, _ := strings.Cut(a.URL, "://")
+	_, url := health.Site(a)
+	_, host, _ := strings.Cut(url, "://")
 	return host
 }
 

@@ -3,6 +3,7 @@ package projects
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -37,6 +38,9 @@ func askPromote(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	default:
 		showPromotion(c, plan)
+		if steps, err := rehearsals(ctx, v, in, plan); err == nil && steps != nil {
+			c.Rehearse = at + "/promote/rehearse"
+		}
 	}
 	return web.Confirm(v.ProjectView(info, "", "", "/environments"), c, fmt.Sprintf("paas promote -p %s %s", in.From, in.To)), nil
 }
@@ -91,4 +95,40 @@ func promote(ctx context.Context, v *web.Visit) (string, error) {
 		return "", err
 	}
 	return v.StartTask(ctx, nil, api.TaskStep{PromoteProject: &in})
+}
+
+// rehearsals returns a step for each promoted service that can be rehearsed, and uses a managed database of its project.
+func rehearsals(ctx context.Context, v *web.Visit, in api.PromoteProject, plan *api.PromotionPlan) (steps []api.TaskStep, err error) {
+	target, err := v.API.Project(ctx, in.To)
+	if err != nil {
+		return nil, err
+	}
+	apps := map[cluster.AppName]api.AppInfo{}
+	for _, a := range target.Apps {
+		apps[a.Name] = a
+	}
+	for _, s := range plan.Services {
+		if s.Skipped == "" && s.Rehearsable && slices.ContainsFunc(apps[s.To].Links, func(l cluster.Link) bool { return apps[l.To].Service != nil }) {
+			steps = append(steps, api.TaskStep{App: s.To,
+				Promote: &api.Promote{From: s.From, Release: s.Release, Anyway: in.Anyway, Rehearse: api.RehearseIsolated}})
+		}
+	}
+	return steps, nil
+}
+
+// rehearse tries the releases of a promotion on copies of the databases, one service after another.
+func rehearse(ctx context.Context, v *web.Visit) (string, error) {
+	in := readPromotion(v)
+	plan, err := v.API.PlanPromotion(ctx, in)
+	if err != nil {
+		return "", err
+	}
+	steps, err := rehearsals(ctx, v, in, plan)
+	if err != nil {
+		return "", err
+	}
+	if steps == nil {
+		return "", cluster.Conflict("project", "there is nothing to rehearse").Because("no service with a managed database gets a release")
+	}
+	return v.StartTask(ctx, []string{"Only services with a managed database, and a migration or a web process, are rehearsed."}, steps...)
 }

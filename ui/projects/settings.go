@@ -38,15 +38,6 @@ func showSettings(ctx context.Context, v *web.Visit) (*web.View, error) {
 	return v.ProjectView(info, "project-settings", "Settings", "/settings").With("paas projects info "+string(info.Name), p), err
 }
 
-func createApp(ctx context.Context, v *web.Visit) (string, error) {
-	name := cluster.AppName(v.Form().Text("name"))
-	if err := name.Validate(); err != nil {
-		return "", err
-	}
-	_, err := v.API.CreateApp(ctx, api.CreateApp{Name: name, Project: v.ProjectName()})
-	return "/apps/" + string(name), err
-}
-
 // update makes one change, and leads back to the settings.
 func update(ctx context.Context, v *web.Visit, in api.UpdateProject) (string, error) {
 	_, err := v.API.UpdateProject(ctx, v.ProjectName(), in)
@@ -59,6 +50,10 @@ func addApp(ctx context.Context, v *web.Visit) (string, error) {
 
 func protect(ctx context.Context, v *web.Visit) (string, error) {
 	return update(ctx, v, api.UpdateProject{Protected: new(v.Form().Checked("protected"))})
+}
+
+func rename(ctx context.Context, v *web.Visit) (string, error) {
+	return update(ctx, v, api.UpdateProject{Title: new(v.Form().Text("title"))})
 }
 
 func askRemoveApp(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -105,5 +100,16 @@ func destroy(ctx context.Context, v *web.Visit) (string, error) {
 	if err := v.CheckTypedName(string(name)); err != nil {
 		return "", err
 	}
-	return "/", v.API.DestroyProject(ctx, name, name, v.Form().Text("option") == "data")
+	info, err := v.Project(ctx)
+	if err != nil {
+		return "", err
+	}
+	to, data := "/", v.Form().Text("option") == "data"
+	if slices.ContainsFunc(info.Family, func(p api.ProjectSummary) bool { return p.Name == info.Parent }) {
+		to = "/projects/" + string(info.Parent)
+	}
+	return to, web.Begin(ctx, func(ctx context.Context) error { return v.API.DestroyProject(ctx, name, name, data) }, func() bool {
+		_, err := v.Project(ctx)
+		return cluster.KindOf(err) == cluster.KindNotFound
+	})
 }

@@ -57,7 +57,7 @@ func askApproveCommit(ctx context.Context, v *web.Visit) (*web.View, error) {
 	return web.Confirm(v.ProjectView(p, "", "", "/source"), &web.Confirmation{Question: "Approve this commit?",
 		Text: []string{"Commit " + held.Commit + " is applied with your rights."}, Changes: []web.Changes{reasons},
 		Action: v.Request.URL.EscapedPath(), Button: "Approve", Keep: "Cancel", Back: v.UnitPath("/source"), Risky: true},
-		"paas projects approve "+string(p.Name)+" --plan "+held.ID), nil
+		"paas projects approve "+string(p.Name)+" --plan-id "+held.ID), nil
 }
 
 func approveCommit(ctx context.Context, v *web.Visit) (string, error) {

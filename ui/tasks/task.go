@@ -10,8 +10,10 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/services/query"
 	"paas/ui/advice"
 	"paas/ui/fixes"
+	"paas/ui/health"
 	"paas/ui/humanize"
 	"paas/ui/web"
 )
@@ -46,6 +48,11 @@ func showTask(ctx context.Context, v *web.Visit) (*web.View, error) {
 		}
 	}
 	p := pageOf(t, a, page.Here)
+	if step, _ := currentStep(t); step.Kind == "project" && step.Action == "clone" && t.State == cluster.TaskSucceeded && len(t.Deployments) > 0 {
+		if copied, err := v.API.App(ctx, t.Deployments[0].App); err == nil && copied.Project != nil { // it may be gone
+			p.Outcome.Links[0].Address = "/projects/" + string(copied.Project.Name)
+		}
+	}
 	if t.State == cluster.TaskFailed && len(t.Deployments) == 1 {
 		res := t.Deployments[0]
 		if p.Fixes = fixes.For(ctx, v, res.App, cmp.Or(string(res.Deployment), string(res.Build))); p.Fixes.Buttons != nil {
@@ -92,7 +99,9 @@ func successOf(t *api.TaskInfo, a *api.AppInfo, back string) *web.Outcome {
 	o := &web.Outcome{Heading: w.done, Line: w.line, Notes: t.Notes, Links: []web.Link{{Address: back, Name: "Continue"}}}
 	for _, p := range t.Output {
 		if p.Kind == api.ProgressWarning {
-			o.Notes = append(o.Notes, humanize.Capital(advice.Text(p.Text, p.Fix.List())))
+			if note := humanize.Capital(advice.Text(p.Text, p.Fix.List())); !slices.Contains(o.Notes, note) {
+				o.Notes = append(o.Notes, note)
+			}
 		}
 	}
 	site := func(url string) web.Link {
@@ -115,7 +124,8 @@ func successOf(t *api.TaskInfo, a *api.AppInfo, back string) *web.Outcome {
 			}
 		}
 		if a.Release != nil && a.Release.Processes[cluster.ProcessWeb].Port != 0 {
-			o.Links = append(o.Links, site(a.URL))
+			_, url := health.Site(a)
+			o.Links = append(o.Links, site(url))
 		}
 	case step.Kind == "rollback" && len(t.Deployments) > 0:
 		o.Links = append(o.Links, web.Link{Address: back + "/" + string(t.Deployments[0].Deployment), Name: "View deployment"})
@@ -123,6 +133,11 @@ func successOf(t *api.TaskInfo, a *api.AppInfo, back string) *web.Outcome {
 		o.Links = []web.Link{{Address: back, Name: "Link apps"}, {Address: "/apps/" + string(step.App) + "/terminal", Name: "Open console"}}
 		if step.Name != "" {
 			o.Links[0] = web.Link{Address: back + "?from=" + step.Name, Name: "Move apps to it"}
+			if a != nil && a.Service != nil && query.For(a.Service.Kind) != nil {
+				o.Notes = append(o.Notes, "To bring back only a few rows, look them up on the copy's Data page, and insert them in the console of "+step.Name+".")
+				o.Links = []web.Link{o.Links[0], {Address: "/apps/" + string(step.App) + "/data", Name: "Browse its data"},
+					{Address: "/apps/" + step.Name + "/terminal", Name: "Open the console of " + step.Name}}
+			}
 		}
 	case step.Kind == "project":
 		if o.Links[0].Address = "/projects/" + step.Name; step.Action == "clone" { // the step names the source

@@ -120,7 +120,7 @@ func uploadFiles(ctx context.Context, v *web.Visit, parts *multipart.Reader) (*w
 	}
 	return web.OutcomeView(page, &web.Outcome{Heading: format.Count(count, "file") + " uploaded", Line: "The app was not restarted.",
 		Links: []web.Link{{Address: directoryAddress(v, pathInQuery(v)), Name: "Show the files"}}},
-		fmt.Sprintf("paas cp FILE web.1:PATH -a %s", v.AppName())), nil
+		fmt.Sprintf("paas cp FILE REPLICA:PATH -a %s", v.AppName())), nil
 }
 
 // afterUploads adds to the error of a file that count files before it were stored.

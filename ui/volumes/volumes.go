@@ -4,9 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
+	"paas/cluster/metric"
+	"paas/ui/chart"
 	"paas/ui/web"
 )
 
@@ -16,6 +21,10 @@ type volumesPage struct {
 	// Attachable are the volumes that are detached, or can be shared with another process type.
 	Attachable []cluster.VolumeName
 	Disks      []web.Disk
+	// Processes are those that can mount a volume, with web first.
+	Processes []cluster.ProcessType
+	// Sizes lacks the volumes that have not been measured yet.
+	Sizes map[cluster.VolumeName]string
 }
 
 func showVolumes(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -27,7 +36,7 @@ func showVolumes(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &volumesPage{App: a, Volumes: all, Disks: v.OfferedDisks(ctx)}
+	p := &volumesPage{App: a, Volumes: all, Disks: v.OfferedDisks(ctx), Processes: processesOf(a), Sizes: sizesOf(ctx, v, a.Name)}
 	var attached []cluster.VolumeName
 	for _, volume := range all {
 		shareable := a.Release != nil && len(a.Release.Processes) > len(volume.Attachments())
@@ -43,6 +52,29 @@ func showVolumes(ctx context.Context, v *web.Visit) (*web.View, error) {
 	page := v.AppView(a, "volumes", "Volumes", "/volumes")
 	page.Command, page.Request, page.Body = "paas volumes -a "+string(a.Name), "/v1/volumes?app="+string(a.Name), p
 	return page, nil
+}
+
+// processesOf returns the process types of an app, with web first. It is nil before the first release, when any is possible.
+func processesOf(a *api.AppInfo) (all []cluster.ProcessType) {
+	if a.Release == nil {
+		return nil
+	}
+	all = slices.Sorted(maps.Keys(a.Release.Processes))
+	if i := slices.Index(all, cluster.ProcessWeb); i > 0 {
+		all = slices.Insert(slices.Delete(all, i, i+1), 0, cluster.ProcessWeb)
+	}
+	return slices.DeleteFunc(all, func(t cluster.ProcessType) bool { return t == cluster.ProcessRelease })
+}
+
+// sizesOf returns the sizes of an app's volumes. The page works without them.
+func sizesOf(ctx context.Context, v *web.Visit, app cluster.AppName) map[cluster.VolumeName]string {
+	now, sizes := v.Now.Truncate(metric.SampleInterval), map[cluster.VolumeName]string{}
+	all, _ := v.Metrics(ctx, api.MetricsQuery{Query: "max by (volume) (" + metric.VolumeSize + ")", App: app, Start: now, End: now,
+		Step: metric.SampleInterval})
+	for _, s := range all {
+		sizes[cluster.VolumeName(s.Labels["volume"])] = format.Bytes(int64(chart.Newest(s)))
+	}
+	return sizes
 }
 
 // addVolume creates a volume and attaches it to a process type.

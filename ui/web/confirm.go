@@ -74,6 +74,8 @@ type Confirmation struct {
 	Back         string // the URL behind Keep
 	// Again is the URL of the original form, which gets Fields for editing; "" offers no way back.
 	Again string
+	// Rehearse is a URL that gets Fields in order to try the change on copies; "" offers none.
+	Rehearse string
 	// Other leads to another way to make the change; nil offers none.
 	Other *Link
 	// Variant leads to the same page with an option turned on or off; nil offers none.

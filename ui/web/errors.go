@@ -110,7 +110,7 @@ func (s *Site) Fail(w http.ResponseWriter, r *http.Request, v *Visit, err error)
 // problemOf returns what the user may know of an error. It logs an unexpected one.
 func (s *Site) problemOf(r *http.Request, err error) problem {
 	if e, ok := errors.AsType[*cluster.Error](err); ok {
-		return problem{Message: e.Message, Reason: e.Reason, Hint: e.AllFixes()}
+		return problem{Message: e.Message, Reason: strings.TrimSuffix(e.Reason, "."), Hint: e.AllFixes()}
 	}
 	s.Log.Error("cannot build page", "path", r.URL.Path, "err", err)
 	return problem{Message: "Something went wrong", Reason: "see the server's log for details"}

@@ -69,6 +69,12 @@ var clusterMenu = []section{
 	}},
 }
 
+// visitorMenu replaces clusterMenu for users who can only open apps.
+var visitorMenu = []section{
+	single(iconTiles, Entry{"/", "Overview", "", "users", ""}),
+	single(iconUser, Entry{"/account", "Account", "", "users", "password passkeys 2fa totp sign out"}),
+}
+
 var appMenu = []section{
 	single(iconTiles, Entry{"", "Overview", "", "apps", "status replicas"}),
 	single(iconUpload, Entry{"/deploys", "Deployments", "", "deploying", "builds releases rollback roll back revert versions history"}),
@@ -105,7 +111,11 @@ var databaseMenu = []section{
 	single(iconArchive, Entry{"/backups", "Backups", "", "backups", "restore point in time recovery pitr"}),
 	single(iconResize, Entry{"/plan", "Plan", "", "databases",
 		"resize memory connections standby failover high availability version upgrade extensions"}),
-	single(iconPrompt, Entry{"/terminal", "Console", "exec", "dashboard#terminal", "psql mysql mongosh redis-cli sql query shell terminal"}),
+	{"Data", iconPrompt, []Entry{
+		{"/data", "Data", "list-tables", "databases#look-at-the-data", "tables rows browse sql select csv export"},
+		{"/queries", "Queries", "show-database-activity", "databases#find-slow-queries-and-locks", "slow locks sessions kill cancel"},
+		{"/terminal", "Console", "exec", "dashboard#terminal", "psql mysql mongosh redis-cli sql query shell terminal"},
+	}},
 	single(iconLines, Entry{"/logs", "Logs", "read-logs", "logs-and-metrics", "output errors"}),
 	single(iconChart, Entry{"/metrics", "Metrics", "", "logs-and-metrics#metrics", "cpu memory charts monitoring"}),
 	single(iconUpload, Entry{"/deploys", "Deployments", "", "deploying", "builds releases"}),
@@ -120,10 +130,14 @@ var databaseMenu = []section{
 
 var projectMenu = []section{
 	single(iconTiles, Entry{"", "Overview", "", "projects", ""}),
+	single(iconLines, Entry{"/logs", "Logs", "read-logs", "logs-and-metrics", ""}),
+	single(iconChart, Entry{"/metrics", "Metrics", "", "logs-and-metrics#metrics", ""}),
 	single(iconServers, Entry{"/environments", "Environments", "", "projects#create-a-staging-environment", ""}),
 	single(iconBrackets, Entry{"/config", "Variables", "list-project-config", "projects#share-variables", ""}),
-	single(iconLines, Entry{"/file", "Compose file", "export-config", "compose", ""}),
-	single(iconUpload, Entry{"/source", "Source", "get-project-source", "projects#deploy-a-compose-file-from-git", ""}),
+	{"Source", iconUpload, []Entry{
+		{"/source", "Source", "get-project-source", "projects#deploy-a-compose-file-from-git", ""},
+		{"/file", "Compose file", "export-config", "compose", ""},
+	}},
 	single(iconPlug, Entry{"/reviews", "Reviews", "list-project-reviews", "projects#get-an-environment-for-each-pull-request", ""}),
 	single(iconUser, Entry{"/access", "Access", "list-project-access", "projects#give-access", ""}),
 	single(iconSliders, Entry{"/settings", "Settings", "update-project", "projects", ""}),

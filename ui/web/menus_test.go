@@ -13,7 +13,7 @@ func TestEveryPageHasAPageOfTheManual(t *testing.T) {
 			t.Errorf("%s: the manual has no section %q", page, ref)
 		}
 	}
-	for _, s := range slices.Concat(clusterMenu, appMenu, databaseMenu, projectMenu) {
+	for _, s := range slices.Concat(clusterMenu, visitorMenu, appMenu, databaseMenu, projectMenu) {
 		for _, e := range s.pages {
 			check(e.Name, e.Manual)
 		}

@@ -1,12 +1,14 @@
 package web
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/services/query"
 	"paas/ui/health"
 )
 
@@ -80,6 +82,9 @@ func menuOf(sections []section, notes map[string]string, links func([]Entry) []L
 
 // Rail lists the cluster-wide pages that the user may see.
 func (v *Visit) Rail() Menu {
+	if v.OnlyVisits() {
+		return v.menu(visitorMenu, "", nil)
+	}
 	notes := map[string]string{}
 	if s := v.Status; s != nil {
 		if s.NodesUp < s.Nodes {
@@ -107,10 +112,17 @@ func (v *Visit) AppRail(a *api.AppInfo) Menu {
 }
 
 func sectionsOf(service *cluster.Service) []section {
-	if service != nil {
+	switch {
+	case service == nil:
+		return appMenu
+	case query.For(service.Kind) != nil:
 		return databaseMenu
 	}
-	return appMenu
+	all := slices.Clone(databaseMenu)
+	for i, s := range all {
+		all[i].pages = slices.DeleteFunc(slices.Clone(s.pages), func(e Entry) bool { return e.Path == "/data" || e.Path == "/queries" })
+	}
+	return all
 }
 
 // SamePage returns the URL of a page, such as "/logs", for another app. It is the app's overview if the user cannot open
@@ -174,7 +186,8 @@ func (v *Visit) AppView(a *api.AppInfo, template, title, under string) *View {
 	at := "/apps/" + string(a.Name)
 	page := &View{Template: template, Title: title + " · " + string(a.Name), App: a.Name, Here: at + under, Rail: v.AppRail(a)}
 	if a.Project != nil && !a.Destroying {
-		page.InProject = a.Project.Name
+		page.InProject, page.ProjectTitle = a.Project.Name, cmp.Or(a.ProjectTitle, string(a.Project.Name))
+		page.Temporary = a.InReviewEnvironment
 	}
 	return page
 }

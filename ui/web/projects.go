@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -62,12 +63,71 @@ func (v *Visit) ProjectRail(p *api.ProjectSummary) Menu {
 
 // ProjectView starts the view of a project's page. under is its entry in the navigation, relative to the project.
 func (v *Visit) ProjectView(p *api.ProjectInfo, template, title, under string) *View {
-	page := &View{Template: template, Title: title + " · " + string(p.Name), Project: p, InProject: p.Name,
+	page := &View{Template: template, Title: title + " · " + p.DisplayName(), Project: p, InProject: p.Name,
+		ProjectTitle: p.DisplayName(), Temporary: p.Review != nil,
 		Here: "/projects/" + string(p.Name) + under, Rail: v.ProjectRail(&p.ProjectSummary)}
 	for _, s := range p.Services {
 		page.Watch = append(page.Watch, string(s.App.Name))
 	}
 	return page
+}
+
+// NewView starts the view of a form that creates something, in the project of the URL if it has one. here is its entry in the
+// navigation otherwise.
+func (v *Visit) NewView(ctx context.Context, template, title, here string) (*View, error) {
+	if v.ProjectName() == "" {
+		return v.ClusterView(template, title, here), nil
+	}
+	p, err := v.Project(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return v.ProjectView(p, template, title, ""), nil
+}
+
+// NewPath returns the path below which the forms are that create something, in the project of the URL if it has one.
+func (v *Visit) NewPath() string {
+	if v.ProjectName() == "" {
+		return "/new"
+	}
+	return v.UnitPath("/new")
+}
+
+// New returns the path of the forms that add a service to the page's project, if it can get one, and otherwise of those for
+// the cluster.
+func (f frame) New() string {
+	if f.InProject == "" || f.Temporary {
+		return "/new"
+	}
+	return "/projects/" + string(f.InProject) + "/new"
+}
+
+// Databases returns the databases of the page's project that have one of the kinds.
+func (v *View) Databases(kinds ...string) (names []cluster.AppName) {
+	for _, a := range cmp.Or(v.Project, &api.ProjectInfo{}).Apps {
+		if a.Service != nil && slices.Contains(kinds, a.Service.Kind) {
+			names = append(names, a.Name)
+		}
+	}
+	return names
+}
+
+// NewAppName returns the name of a new app or database. In a project, it begins with that of the project.
+func (v *Visit) NewAppName(name string) cluster.AppName {
+	if p := v.ProjectName(); p != "" && !p.IsUsualName(cluster.AppName(name)) && cluster.AppName(name).Validate() == nil {
+		return p.AppName(name)
+	}
+	return cluster.AppName(name)
+}
+
+// TakenNames returns a function that reports whether an app has a name, or a deleted one has left data under it.
+func (v *Visit) TakenNames(ctx context.Context) (func(cluster.AppName) bool, error) {
+	apps, noApps := v.AppSummaries(ctx, api.AppQuery{})
+	kept, err := v.API.ListVolumes(ctx, api.VolumeQuery{AppGone: true})
+	return func(name cluster.AppName) bool {
+		return slices.ContainsFunc(apps, func(o api.AppSummary) bool { return o.Name == name }) ||
+			slices.ContainsFunc(kept.Items, func(x api.VolumeInfo) bool { return x.App == name })
+	}, cmp.Or(noApps, err)
 }
 
 // Environment is a link to a project or one of its environments.
@@ -79,8 +139,8 @@ type Environment struct {
 
 // EnvironmentOf returns the link to p, which is named without the name of its parent.
 func EnvironmentOf(p *api.ProjectSummary) Environment {
-	e := Environment{Address: "/projects/" + string(p.Name), Name: string(p.Name), Condition: health.ConditionOf(p.Health)}
-	if p.Parent != "" {
+	e := Environment{Address: "/projects/" + string(p.Name), Name: p.DisplayName(), Condition: health.ConditionOf(p.Health)}
+	if p.Parent != "" && p.Title == "" {
 		e.Name = strings.TrimPrefix(e.Name, string(p.Parent)+"-")
 	}
 	return e

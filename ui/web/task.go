@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"time"
 
 	"paas/api"
 )
@@ -27,4 +28,25 @@ func (s *Site) Task(pattern string, read func(context.Context, *Visit) (api.Task
 		}
 		return v.StartTask(ctx, nil, step)
 	})
+}
+
+// Begin makes a request that waits for its work, and returns when the server has refused it, has finished, or will finish by
+// itself. accepted reports the last case.
+func Begin(ctx context.Context, request func(context.Context) error, accepted func() bool) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	done := make(chan error, 1)
+	go func() { done <- request(ctx) }()
+	tick := time.NewTicker(ChangeWait)
+	defer tick.Stop()
+	for {
+		select {
+		case err := <-done:
+			return err
+		case <-tick.C:
+			if accepted() {
+				return nil
+			}
+		}
+	}
 }

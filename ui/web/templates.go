@@ -13,6 +13,7 @@ import (
 	"paas/api"
 	"paas/cluster/format"
 	"paas/ui/advice"
+	"paas/ui/health"
 	"paas/ui/humanize"
 )
 
@@ -68,10 +69,15 @@ func functions(files *assets) template.FuncMap {
 		"ago":      func(t time.Time) string { return humanize.Ago(t, time.Now()) },
 		"span":     format.Span,
 		"grouped":  humanize.Grouped,
+		"count":    func(n int64) string { return humanize.Grouped(uint64(max(0, n))) },
+		"latency":  format.Latency,
 		"until":    func(t time.Time) string { return format.Span(time.Until(t).Round(time.Minute)) },
 		"clock":    func(t time.Time) string { return t.UTC().Format("15:04") },
 		"iso":      func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
 		"bytes":    format.Bytes,
+		"site":     func(a *api.AppInfo) (l Link) { l.Name, l.Address = health.Site(a); return l },
+		"badge":    humanize.Badge,
+		"list":     humanize.List,
 		"capital":  humanize.Capital,
 		"short":    humanize.ShortCommit,
 		"initials": humanize.Initials,

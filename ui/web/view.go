@@ -24,6 +24,10 @@ type View struct {
 	// Project is nil unless the page is about a project. InProject names it, or the project of App.
 	Project   *api.ProjectInfo
 	InProject cluster.ProjectName
+	// ProjectTitle is the display name of InProject.
+	ProjectTitle string
+	// Temporary is set if InProject is a review environment.
+	Temporary bool
 	// Here is the URL of the menu's page that this page belongs to.
 	Here string
 	// Rail is the side navigation.

@@ -64,7 +64,7 @@ function show(e) {
     const values = valuesOf(figure), i = Math.round(share * (values.length - 1)), at = i / (values.length - 1)
     draw(figure, 'line', { class: 'cross', x1: percent(at), x2: percent(at), y1: '20', y2: '132' })
     const label = draw(figure, 'text', { class: 'reading', x: percent(at), y: '34', dx: at > 0.5 ? '-6' : '6', 'text-anchor': at > 0.5 ? 'end' : 'start' })
-    const value = values[i] ? values[i] + figure.dataset.unit : 'no data'
+    const value = values[i] || 'no data'
     label.textContent = `${value}, ${formatTime(Number(figure.dataset.step) > 600 ? 'long' : 'minute', new Date(timeOf(figure, at) * 1000))}`
   }
   if (drag) {
