@@ -58,7 +58,7 @@ var goodLines = map[string][]string{
 	"jobs": {}, "jobs list": {}, "jobs history": {"cleanup"}, "jobs run": {"cleanup", "--detach"},
 	"jobs set": {"cleanup", "@daily", "ok"}, "jobs remove": {"cleanup"},
 	"tasks": {}, "tasks list": {}, "tasks watch": {"k3vq7xw2m5ab"}, "tasks cancel": {"k3vq7xw2m5ab"},
-	"runs stop": {"run.4711"}, "exec": {"web.1", "--", "true"},
+	"runs stop": {"run.4711"}, "jobs runs": {}, "jobs cancel": {"run.4711"}, "builds explain": {"."}, "exec": {"web.1", "--", "true"},
 	"settings": {}, "settings list": {}, "settings set": {"build-time=30m"}, "settings unset": {"build-time"},
 	"nodes offer": {"missing"}, "nodes withdraw": {"missing"},
 	"nodes": {}, "nodes list": {}, "nodes disk": {"node-1"}, "nodes info": {"node-1"}, "nodes label": {"node-1", "disk=ssd"},
@@ -90,11 +90,13 @@ var goodLines = map[string][]string{
 	"help": {}, "__complete": {"--", "paas"}, "git-credential": {"get"}, "git-hook": {"pre-receive"},
 	"serve-static": {"/nonexistent"}, "finish-static": {}, "routes": {},
 	"links": {}, "link": {"blog", "missing"}, "unlink": {"blog", "shop"}, "carry-links": {},
+	"links list": {}, "links add": {"blog", "missing"}, "links remove": {"blog", "shop"},
 	// The name is taken and no service exists, so that no image is ever asked for.
 	"databases": {}, "databases list": {}, "databases create": {"postgres", "blog"}, "databases info": {"db"},
 	"databases console": {"db"}, "databases logs": {"db"},
 	"databases backup": {"db"}, "databases backups": {"db"}, "databases restore": {"db", "copy"},
 	"databases standby": {"db", "on"}, "databases fail-over": {"db"}, "databases rotate": {"db"}, "databases queries": {"db"},
+	"databases tables": {"db"}, "databases query": {"db", "select 1"}, "databases locks": {"db"},
 	"volumes backup": {"data", "--verify"}, "volumes backups": {}, "volumes restore": {"data", "copy"},
 	"volumes clone": {"spare", "copy"}, "volumes move": {"data"},
 	"volumes import": {"data", "-"}, "volumes export": {"data", "-"},
@@ -125,10 +127,10 @@ var goodLines = map[string][]string{
 	"reviews create": {"12"}, "reviews approve": {"12", "--commit=4f2c9e1"}, "reviews destroy": {"12", "--yes"},
 	"projects": {}, "projects list": {}, "projects create": {"shop"}, "projects info": {"shop"}, "projects add": {"shop", "blog"},
 	"projects remove": {"shop", "blog"}, "projects clone": {"shop", "staging", "--yes"}, "projects diff": {"shop-staging", "shop"},
-	"projects approve": {"shop", "--plan=4f2c9e1d8b7a"}, "projects protect": {"shop"}, "projects unprotect": {"shop"},
+	"projects approve": {"shop", "--plan=4f2c9e1d8b7a"}, "projects protect": {"shop"}, "projects rename": {"shop", "Shop"}, "projects unprotect": {"shop"},
 	"projects restore-config": {"shop"},
 	"projects destroy":        {"shop", "--confirm=shop"},
-	"updates":                 {}, "updates list": {}, "updates set": {"--policy=notify"},
+	"updates":                 {}, "updates list": {}, "updates set": {"--policy=notify"}, "updates start": {},
 	"templates catalogs": {}, "templates update": {"acme"}, "templates remove": {"acme"},
 	"templates add": {"acme", "none://git.example.com/a", "--username=ci"},
 	"registry":      {}, "registry list": {}, "registry login": {"registry.example.com", "--username=ci"},
@@ -230,7 +232,7 @@ func unless(bad bool, reason string) string {
 
 // paths are fields that take the name of a file or folder of the person's own.
 var paths = []string{"trust --out", "down --data", "up --data", "server --data", "agent --data", "backup restore --data",
-	"doctor --data", "help --man", "build argument 0"}
+	"doctor --data", "help --man", "build argument 0", "builds explain argument 0"}
 
 // grammars say which hostile values of a field are in truth good ones. Each is the
 // rule that the product itself documents for that field.

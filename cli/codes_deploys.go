@@ -83,7 +83,7 @@ var deployCodes = []codeHelp{
 		"paas could not detect how to build the app, or the build file refers to something that does not exist.",
 		"Check the build log with `paas builds log -a APP`. To choose a build method, set method under [build] in paas.toml."},
 	{"platform", "A config file of another platform, such as railway.json or fly.toml, is not valid.",
-		"Correct or remove the file. To check it before a push: `paas build --explain`"},
+		"Correct or remove the file. To check it before a push: `paas builds explain`"},
 	{"push_option tag_for_branch", "The push has an unknown push option, or pushes a tag to the deploy branch.",
 		"Push a branch: `git push paas main`"},
 	{"large_file objects operation size source.large",
@@ -100,7 +100,7 @@ var deployCodes = []codeHelp{
 	{"ruby php java dotnet rust elixir deno package.json Gemfile.lock composer.json Cargo.toml",
 		"The project files do not define how to build or start the app, or require something that the generated " +
 			"image cannot provide.",
-		"Fix the file and line in the error message. Or generate a Dockerfile and edit it: `paas build --write`"},
+		"Fix the file and line in the error message. Or generate a Dockerfile and edit it: `paas builds explain --write`"},
 	{"lock_file", "The lock file is out of date, so the package manager refuses to install the dependencies.",
 		"Run the command in the error message, commit the lock file, and push again."},
 	{"archive source.tree folder app_folder",

@@ -142,6 +142,7 @@ var positional = map[string]string{
 	"volumes info": "volume", "volumes attach": "volume", "volumes detach": "volume", "volumes destroy": "volume",
 	"volumes accept-loss": "volume", "releases info": "release", "releases output": "release", "rollback": "release",
 	"ps stop": "process", "ps start": "process", "scale": "scale", "restart": "process", "cp": "file", "runs stop": "run",
+	"jobs cancel": "run", "links add": "app", "links remove": "app",
 	"jobs run": "job", "jobs remove": "job", "jobs history": "job", "tasks watch": "task", "tasks cancel": "task",
 	"exec": "instance", "completion": "shell", "help": "command", "templates": "template", "link": "app", "unlink": "app",
 	"builds log": "build", "builds cancel": "build", "deployments watch": "deployment", "deployments cancel": "deployment",

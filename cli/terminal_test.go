@@ -121,6 +121,20 @@ func TestRunPassesTheTerminalThrough(t *testing.T) {
 	}
 }
 
+func TestRemovingAUserAsksInATerminal(t *testing.T) {
+	t.Setenv("CI", "")
+	master, slave := openPTY(t)
+	cmd := startOn(t, slave, serveFake(t).URL, "users", "remove", "maria")
+	_ = slave.Close() // the output then ends with the program
+	if _, err := master.WriteString("n\n"); err != nil {
+		t.Fatal(err)
+	}
+	text, _ := bufio.NewReader(master).ReadString(0)
+	if cmd.Wait() == nil || !strings.Contains(text, "Remove maria and revoke") || !strings.Contains(text, "Nothing was changed") {
+		t.Errorf("got %q", text)
+	}
+}
+
 func TestAVolumeImportAsksInATerminal(t *testing.T) {
 	t.Setenv("CI", "")
 	master, slave := openPTY(t)

@@ -3,6 +3,7 @@ package cli
 import (
 	"github.com/urfave/cli/v2"
 
+	"paas/api"
 	"paas/cli/apps"
 	"paas/cli/auth"
 	"paas/cli/command"
@@ -28,17 +29,16 @@ func verbs() *command.Verb {
 	root := &command.Verb{Name: "paas", Summary: "run apps on your own machines",
 		Flags: []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"V", "v"}, Usage: "show the version"}},
 		Verbs: []*command.Verb{
-			apps.SampleVerb(), apps.Verb(), deploy.Verb(), deploy.BuildVerb(), apps.OpenVerb(),
+			apps.SampleVerb(), apps.Verb(), deploy.Verb(), apps.OpenVerb(),
 			apps.StatusVerb(), observe.TopVerb(), observe.MetricsVerb(), apps.PsVerb(), observe.LogsVerb(),
 			deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), observe.TasksVerb(), observe.EventsVerb(),
-			routing.LinksVerb(),
 			apps.ConfigVerb(), apps.ScaleVerb(), apps.AutoscaleVerb(), routing.TrafficVerb(), routing.MaintenanceVerb(),
 			apps.RestartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), deploy.UpdatesVerb(), routing.CacheVerb(),
-			project.ProjectsVerb(), project.PlanVerb(), project.ApplyVerb(), project.ExportVerb(), project.TemplatesVerb(),
+			project.ProjectsVerb(), project.ApplyVerb(), project.ExportVerb(), project.TemplatesVerb(),
 			importer.Verb(),
-			deploy.PromoteVerb(), reviews.Verb(), jobs.Verb(), source.Verb(), auth.KeysVerb(),
+			deploy.PromoteVerb(), reviews.Verb(), jobs.Verb(oneoff.JobVerbs()...), source.Verb(), auth.KeysVerb(),
 			routing.DomainsVerb(), routing.PortsVerb(), routing.CertsVerb(), storage.VolumesVerb(), storage.ServicesVerb(),
-			routing.LinkVerb(), routing.UnlinkVerb(), auth.AccessVerb(), oneoff.RunVerb(), oneoff.RunsVerb(),
+			routing.LinksVerb(), auth.AccessVerb(), oneoff.RunVerb(),
 			oneoff.ExecVerb(), oneoff.CopyVerb(), oneoff.ProxyVerb(),
 			settings.Verb(), host.NodesVerb(), host.JoinVerb(), auth.UsersVerb(), auth.TokenVerb(), observe.AlertsVerb(),
 			observe.DrainsVerb(), deploy.RegistryVerb(), host.BackupVerb(), host.ClusterVerb(), doctor.Verb(), host.TrustVerb(),
@@ -46,7 +46,14 @@ func verbs() *command.Verb {
 			auth.LoginVerb(), auth.WhoamiVerb(), auth.ContextVerb(),
 			deploy.GitVerb(), mcp.Verb(), completionVerb(), versionVerb(), helpVerb(),
 			completeVerb(), deploy.GitCredentialVerb(), host.RoutesVerb(),
+			deploy.BuildVerb(), project.PlanVerb(), oneoff.RunsVerb(),
 		}}
+	root.Alias("link", "links", "add")
+	root.Alias("unlink", "links", "remove")
 	root.Verbs = append(root.Verbs, host.InternalVerbs()...)
+	isApp := func(a *api.AppInfo) bool { return a.Service == nil }
+	root.ForEachApp(func(*api.AppInfo) bool { return true }, "ps", "releases", "deployments", "metrics", "events", "links")
+	root.ForEachApp(isApp, "restart", "builds", "domains", "jobs")
+	root.ForEachApp((*api.AppInfo).Serves, "open")
 	return root.Adopt()
 }

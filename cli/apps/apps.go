@@ -22,7 +22,7 @@ import (
 func Verb() *command.Verb {
 	return &command.Verb{Name: "apps", Aliases: []string{"app"}, Group: command.GroupStart,
 		Summary:  "create, list, rename and destroy apps",
-		Examples: []string{"paas apps", "paas apps create blog", "paas apps destroy -a blog --confirm blog"},
+		Examples: []string{"paas apps", "paas apps create blog", "paas apps destroy -a blog --yes"},
 		Verbs: []*command.Verb{
 			appsListVerb(),
 			appsCreateVerb(),
@@ -36,7 +36,7 @@ func Verb() *command.Verb {
 }
 
 func appsListVerb() *command.Verb {
-	return &command.Verb{Name: "list", Aliases: []string{"ls"}, Summary: "list apps", Needs: command.NeedsServer, Run: listApps,
+	return &command.Verb{Name: "list", Aliases: []string{"ls"}, Summary: "list apps", Needs: command.NeedsServer, Projects: true, Run: listApps,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "search", Usage: "`WORDS`: only apps whose name contains all of them"},
 			&cli.StringSliceFlag{Name: "health", Usage: "`CLASS`: only failing, degraded, changing, healthy or off apps; " +
@@ -81,10 +81,9 @@ func appsDestroyVerb() *command.Verb {
 		Args: "[NAME]", Takes: command.UpToOne,
 		Needs: command.NeedsServer, Run: destroyApp,
 		About: "Permanently deletes the app's containers, images, releases, config and git repository. Its volumes\n" +
-			"are kept (see paas volumes list --all). To confirm, type the app name or pass --confirm.",
-		Flags: append(command.AppFlags(), &cli.StringFlag{Name: "confirm", Usage: "`NAME`: confirm with the app name instead of a prompt"}),
-
-		Examples: []string{"paas apps destroy -a blog --confirm blog"}}
+			"are kept (see paas volumes list --all). To confirm, type the app name, or name the app and pass --yes.",
+		Flags:    command.DestroyFlags(command.AppFlags()...),
+		Examples: []string{"paas apps destroy -a blog --yes"}}
 }
 
 func listApps(ctx context.Context, in *command.Invocation) error {
@@ -96,7 +95,11 @@ func listApps(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	apps := slices.DeleteFunc(page.Items, func(a api.AppInfo) bool { return a.Service != nil }) // paas databases lists them
+	apps, err := in.InProject(ctx, page.Items)
+	if err != nil {
+		return err
+	}
+	apps = slices.DeleteFunc(apps, func(a api.AppInfo) bool { return a.Service != nil }) // paas databases lists them
 	return in.Print(apps, func(o *display.Output) {
 		if len(apps) == 0 && (q.Search != "" || q.Health != nil) {
 			o.Notef("No apps match.\n")
@@ -136,6 +139,9 @@ func showApp(ctx context.Context, in *command.Invocation) error {
 			if field[1] != "" {
 				fields = append(fields, field)
 			}
+		}
+		if b.Worker {
+			fields = append(fields, [2]string{"Runs", "only a worker"})
 		}
 		if a.Folder != "" {
 			fields = append(fields, [2]string{o.Value(format.Reworded("Directory", "Folder")), a.Folder})
@@ -287,7 +293,7 @@ func destroyApp(ctx context.Context, in *command.Invocation) error {
 	} else if app.Reviews != nil {
 		warning += ", including its review apps and their data"
 	}
-	if err := in.ConfirmName(ctx, string(in.App), warning); err != nil {
+	if err := in.ConfirmDestruction(ctx, string(in.App), warning); err != nil {
 		return err
 	}
 	kept := adviceOnKeptData(ctx, in, app)

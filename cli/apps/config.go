@@ -50,12 +50,12 @@ func ConfigVerb() *command.Verb {
 			{Name: "import", Summary: "set environment variables from a .env file", Args: "FILE", Takes: command.One,
 				Needs: command.NeedsApp, Projects: true, Run: importConfig,
 				About: "Use - as FILE to read stdin. Variables that are not in the file are kept. PORT and PAAS_… are\n" +
-					"skipped, because paas sets them. --diff reads the current values, which is recorded as an event, but\n" +
-					"does not print them.",
-				Flags: command.WaitFlags(&cli.BoolFlag{Name: "diff",
+					"skipped, because paas sets them. --dry-run reads the current values, which is recorded as an event,\n" +
+					"but does not print them.",
+				Flags: command.WaitFlags(&cli.BoolFlag{Name: "dry-run", Aliases: []string{"diff"},
 					Usage: "list the changes, without values, instead of applying them"},
-					&cli.BoolFlag{Name: "exit-code", Usage: "with --diff, exit 10 if there are changes"}),
-				Examples: []string{"paas config import .env", "paas config import .env --diff"}},
+					&cli.BoolFlag{Name: "exit-code", Usage: "with --dry-run, exit 10 if there are changes"}),
+				Examples: []string{"paas config import .env", "paas config import .env --dry-run"}},
 		}}
 }
 
@@ -210,7 +210,7 @@ func importConfig(ctx context.Context, in *command.Invocation) error {
 	for _, key := range left {
 		in.Out.Warnf("skipping %s: it is set by paas", key)
 	}
-	if in.Bool("diff") {
+	if in.Bool("dry-run") {
 		return diffConfig(ctx, in, set)
 	}
 	if len(set) == 0 {

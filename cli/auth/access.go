@@ -160,7 +160,7 @@ func loginLine(ctx context.Context, in *command.Invocation, name cluster.UserNam
 	people, err := in.Client.Users(ctx)
 	known, invited := false, false
 	if i := slices.IndexFunc(people, func(u api.UserInfo) bool { return u.Name == name }); i >= 0 {
-		known, invited = people[i].LogsInWith() != "", !people[i].InvitedUntil.IsZero()
+		known, invited = people[i].LogsInWith() != "" || people[i].Tokens > 0, !people[i].InvitedUntil.IsZero()
 	}
 	switch {
 	case cluster.KindOf(err) == cluster.KindForbidden:

@@ -55,7 +55,7 @@ func UsersVerb() *command.Verb {
 					"link is written to stdout.",
 				Examples: []string{"paas users reset-login maria@example.com"}},
 			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a user and revoke their tokens",
-				Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: removeUser,
+				Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: removeUser, Flags: []cli.Flag{command.YesFlag()},
 				Examples: []string{"paas users remove sam"}},
 			providerVerb(),
 		}}
@@ -206,6 +206,9 @@ func removeUser(ctx context.Context, in *command.Invocation) error {
 	name := cluster.UserName(in.Arg(0))
 	in.Header()
 	users, err := in.Client.Users(ctx)
+	if err == nil {
+		err = in.ConfirmOnTerminal(ctx, "Remove "+string(name)+" and revoke their tokens?")
+	}
 	if err == nil {
 		err = in.Client.RemoveUser(ctx, name)
 	}

@@ -34,6 +34,9 @@ func (in *Invocation) FindApp(ctx context.Context) error {
 		if len(in.Args) > 0 { // they may hold secrets, so the hint does not repeat them
 			hint = "repeat the command with: -a NAME"
 		}
+		if in.Verb.Projects && in.IsSet("process") {
+			hint += "\nhere, -p is the process type; for a project, use: --project NAME"
+		}
 		return cluster.Invalid("app", "no app specified").
 			Because("no --app, PAAS_APP, paas.toml or git remote for %s found", in.Target.Label()).
 			WithHint(hint + "\nor create one here: paas apps create")

@@ -66,7 +66,7 @@ func (p *Program) Run(ctx context.Context, words []string) error {
 // strayIsFlagValue reports whether a.Stray is probably the value of an unknown flag, as in "paas apps --limit 5".
 func (a ParsedLine) strayIsFlagValue(words []string) bool {
 	i := slices.Index(words, a.Stray)
-	if i < 1 || a.Verb.Run == nil || a.Verb.nearestSub(a.Stray) != "" {
+	if i < 1 || a.Verb.Run == nil || a.Verb.nearestSub(a.Stray) != "" && !isProjectFlag(words[i-1]) {
 		return false
 	}
 	before := words[i-1]
@@ -126,11 +126,11 @@ func (p *Program) invoke(ctx context.Context, a ParsedLine, c *cli.Context) erro
 	if err := in.prepare(ctx); err != nil {
 		return in.Explain(in.Target, err)
 	}
-	err := v.Run(ctx, in)
+	err := in.run(ctx)
 	if err == nil {
 		err = in.staleError()
 	}
-	err = in.hintVersions(ctx, in.Explain(in.Target, in.hintApp(ctx, err)))
+	err = in.hintVersions(ctx, in.Explain(in.Target, in.hintProject(ctx, in.hintApp(ctx, err))))
 	var told *display.CodedError
 	var quiet display.ExitStatus
 	if IsDone(ctx, err) && err != nil && !errors.As(err, &told) && !errors.As(err, &quiet) {

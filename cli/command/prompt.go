@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
 	"paas/cli/display"
@@ -39,7 +40,37 @@ func (in *Invocation) Confirm(ctx context.Context, question string) error {
 	return nil
 }
 
-// ConfirmName demands a name, typed or with --confirm.
+// ConfirmOnTerminal is Confirm for a command that scripts may run without --yes. Piped or JSON output is a sign of a script too.
+func (in *Invocation) ConfirmOnTerminal(ctx context.Context, question string) error {
+	if !in.MayAsk() || !in.Out.OutTTY || in.Out.JSON {
+		return nil
+	}
+	return in.Confirm(ctx, question)
+}
+
+// DestroyFlags returns own plus the flags that ConfirmDestruction reads.
+func DestroyFlags(own ...cli.Flag) []cli.Flag {
+	return append(own, YesFlag(), &cli.StringFlag{Name: "confirm", Hidden: true, Usage: "`NAME`: confirm with the name instead of a prompt"})
+}
+
+// ConfirmDestruction asks the user to type the name of what a command destroys. --yes counts only if the command line names
+// the app too, so that it never destroys whichever one a directory selects.
+func (in *Invocation) ConfirmDestruction(ctx context.Context, name, warning string) error {
+	named := in.App == "" || in.String("app") != "" || in.Verb.Needs < NeedsApp && in.Arg(0) == string(in.App)
+	switch {
+	case in.IsSet("confirm"), in.MayAsk() && !(named && in.Bool("yes")):
+		return in.ConfirmName(ctx, name, warning)
+	case named && in.Bool("yes"):
+		return nil
+	case named:
+		return cluster.Invalid("confirm", "paas %s requires confirmation", in.Verb.Path()).Because("%s", warning).WithHint("confirm with: --yes")
+	}
+	return cluster.Invalid("confirm", "paas %s requires the app's name as confirmation", in.Verb.Path()).
+		Because("%s", warning).WithHint("confirm with: --app " + string(in.App) + " --yes")
+}
+
+// ConfirmName demands a name, typed or with --confirm. It guards the data against a command that usually keeps it, so --yes
+// is not enough.
 func (in *Invocation) ConfirmName(ctx context.Context, name, warning string) error {
 	given := in.String("confirm")
 	if given == "" && in.MayAsk() {

@@ -193,11 +193,11 @@ func unknownFlag(v *Verb, word string) error {
 		what = "paas"
 	}
 	e := cluster.Invalid("flag", "%s has no flag %s", what, word)
-	if (word == "--yes" || word == "-y") && slices.Contains(names, "confirm") {
-		return e.Because("this command requires the name as confirmation").WithHint("confirm with: --confirm NAME")
-	}
 	if ours := OtherFlags[v.Path()][word]; ours != "" {
 		return e.WithHint("did you mean: " + ours)
+	}
+	if isProjectFlag(word) && v.Needs == NeedsApp && !v.Projects {
+		return e.Because("it works on one app, not on a project").WithHint("select the app with: -a NAME")
 	}
 	// "-app" is meant as "--app".
 	if len(word) == 2 { // one letter is near to everything

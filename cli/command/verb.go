@@ -7,6 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/api"
 	"paas/cluster"
 )
 
@@ -32,6 +33,8 @@ type Verb struct {
 	AllApps bool
 	// Projects adds --project, which selects a project in place of an app.
 	Projects bool
+	// EachApp makes --project run the command once for each app of the project that it accepts. It needs Projects.
+	EachApp func(*api.AppInfo) bool
 	// NumberFirst means that the first argument begins with a digit, so a name before it is the app.
 	NumberFirst bool
 	// OwnSignals leaves Ctrl-C to Run.
@@ -169,6 +172,17 @@ func (v *Verb) Command(run func(context.Context, *Verb, *cli.Context) error) *cl
 	return c
 }
 
+// Alias adds a hidden command to v that does the same as the command at path. It keeps an earlier spelling working.
+func (v *Verb) Alias(name string, path ...string) {
+	target := v
+	for _, word := range path {
+		target = target.sub(word)
+	}
+	alias := *target
+	alias.Name, alias.Aliases, alias.Hidden = name, nil, true
+	v.Verbs = append(v.Verbs, &alias)
+}
+
 // Adopt sets the parents of all verbs below v. A verb with sub-commands and no function of its own runs its "list" or
 // "show".
 func (v *Verb) Adopt() *Verb {
@@ -176,7 +190,7 @@ func (v *Verb) Adopt() *Verb {
 		s.Parent = v
 		s.Adopt()
 		if v.Run == nil && s.Takes.Min == 0 && (s.Name == "list" || s.Name == "show") {
-			v.Needs, v.Projects, v.Run = s.Needs, s.Projects, s.Run
+			v.Needs, v.Projects, v.EachApp, v.Run = s.Needs, s.Projects, s.EachApp, s.Run
 			if v.Flags == nil {
 				v.Flags = s.Flags
 			}

@@ -25,28 +25,36 @@ import (
 	"paas/cluster"
 )
 
-// BuildVerb returns the command "paas build".
-func BuildVerb() *command.Verb {
-	return &command.Verb{Name: "build", Group: command.GroupStart,
-		Summary: "show or save the generated Dockerfile", Args: "[DIR]", Takes: command.UpToOne,
-		About: "paas generates a Dockerfile for a directory that has none. --explain prints it and explains how it\n" +
-			"was chosen. --write saves it as DIR/Dockerfile for you to edit. Neither runs a build.\n\n" +
-			"Both assume a new app. With --app, they use that app's directory, settings and detection version.",
+func explainVerb() *command.Verb {
+	return &command.Verb{Name: "explain", Summary: "show or save the generated Dockerfile", Args: "[DIR]", Takes: command.UpToOne,
+		About: "paas generates a Dockerfile for a directory that has none. This command prints it and explains how it\n" +
+			"was chosen, without running a build. It assumes a new app. With --app, it uses that app's directory,\n" +
+			"settings and detection version.",
 		Flags: append([]cli.Flag{
-			&cli.BoolFlag{Name: "explain", Usage: "print the Dockerfile and how it was chosen"},
-			&cli.BoolFlag{Name: "write", Usage: "save the Dockerfile in the directory"},
+			&cli.BoolFlag{Name: "write", Usage: "save it as DIR/Dockerfile, for you to edit"},
 			&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME`: existing app to plan for"},
 		}, command.ServerFlags()...),
-		Examples: []string{"paas build --explain", "paas build --write ./api"}, Run: explainBuild}
+		Examples: []string{"paas builds explain", "paas builds explain --write ./api"}, Run: explainBuild}
+}
+
+// BuildVerb returns the hidden command "paas build", the earlier spelling of "paas builds explain".
+func BuildVerb() *command.Verb {
+	v := explainVerb()
+	v.Name, v.Hidden = "build", true
+	v.Flags = append(v.Flags, &cli.BoolFlag{Name: "explain", Usage: "print the Dockerfile and how it was chosen"})
+	v.Run = func(ctx context.Context, in *command.Invocation) error {
+		if in.Bool("explain") == in.Bool("write") {
+			return cluster.Invalid("arguments", "paas build needs either --explain or --write").
+				WithHint("show the Dockerfile: paas builds explain\nbuild and deploy: paas deploy\nlist builds: paas builds")
+		}
+		return explainBuild(ctx, in)
+	}
+	return v
 }
 
 func explainBuild(ctx context.Context, in *command.Invocation) error {
-	if in.Bool("explain") == in.Bool("write") {
-		return cluster.Invalid("arguments", "paas build needs either --explain or --write").
-			WithHint("show the Dockerfile: paas build --explain\nbuild and deploy: paas deploy\nlist builds: paas builds")
-	}
 	if in.IsSet("context") && in.String("app") == "" {
-		return cluster.Invalid("arguments", "--context has no effect without --app").WithHint("name the app: paas build --explain -a NAME")
+		return cluster.Invalid("arguments", "--context has no effect without --app").WithHint("name the app: paas builds explain -a NAME")
 	}
 	dir := cmp.Or(in.Arg(0), ".")
 	if err := checkDir(dir, dir); err != nil {
@@ -62,13 +70,13 @@ func explainBuild(ctx context.Context, in *command.Invocation) error {
 	}
 	p, err := explain(ctx, in, os.DirFS(source))
 	switch {
-	case err != nil, p.Recipe == nil && in.Bool("explain"):
+	case err != nil, p.Recipe == nil && !in.Bool("write"):
 		return err
 	case p.Recipe == nil:
 		return cluster.Conflict("dockerfile", "no Dockerfile was written").Because("%s", p.Found.Headline())
 	}
 	text := p.Recipe.Dockerfile(recipe.Options{Base: p.Recipe.Bases[0], Config: true})
-	if in.Bool("explain") {
+	if !in.Bool("write") {
 		in.Out.Printf("%s", text)
 		return nil
 	}

@@ -14,7 +14,7 @@ import (
 
 // BuildsVerb returns the command "paas builds".
 func BuildsVerb() *command.Verb {
-	return &command.Verb{Name: "builds", Group: command.GroupLook, Summary: "list builds and show their logs",
+	return &command.Verb{Name: "builds", Group: command.GroupLook, Summary: "list builds, show their logs, and explain how code is built",
 		Examples: []string{"paas builds", "paas builds log"},
 		Verbs: []*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list builds, newest first", Needs: command.NeedsApp,
@@ -26,6 +26,7 @@ func BuildsVerb() *command.Verb {
 			{Name: "cancel", Summary: "cancel a build", Args: "[BUILD]", Takes: command.UpToOne, Needs: command.NeedsApp,
 				Changes:  true,
 				Examples: []string{"paas builds cancel b-12"}, Run: cancelBuild},
+			explainVerb(),
 		}}
 }
 
@@ -37,16 +38,12 @@ func listBuilds(ctx context.Context, in *command.Invocation) error {
 	return in.Print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, b := range list {
-			took := time.Since(b.CreatedAt)
-			if !b.FinishedAt.IsZero() {
-				took = b.FinishedAt.Sub(b.CreatedAt)
-			}
 			note := b.Reason
 			if b.Failure != "" {
 				note = b.Failure
 			}
 			rows = append(rows, []string{string(b.ID), buildStateCell(o, &b), b.Method, shortHash(b.Commit),
-				format.Elapsed(took), display.Ago(b.CreatedAt), format.OneLine(note), baseText(b.Bases)})
+				format.Elapsed(b.Duration(time.Now())), display.Ago(b.CreatedAt), format.OneLine(note), baseText(b.Bases)})
 		}
 		if len(rows) == 0 {
 			o.Notef("No builds yet.\n")

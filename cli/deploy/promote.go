@@ -19,8 +19,9 @@ func PromoteVerb() *command.Verb {
 			"It requires the developer role in both apps. If the image may contain variables whose values differ in\n" +
 			"TO, such as VITE_API or a build argument, it is refused unless you pass --anyway.\n" +
 			"With -p FROM, it releases each image of that project in the project TO, in the order of depends_on.\n" +
+			"On a terminal, it shows that plan and asks first.\n" +
 			"To end a canary instead, see: paas deployments promote --help",
-		Flags: append(command.WaitFlags(command.DryRunFlag(),
+		Flags: append(command.WaitFlags(command.DryRunFlag(), command.YesFlag(),
 			&cli.StringFlag{Name: "project", Aliases: []string{"p"}, Usage: "`FROM`: promote all apps of this project"},
 			&cli.StringFlag{Name: "release", Usage: "`VERSION`: the release of FROM; by default the current one"},
 			&cli.StringFlag{Name: "canary",

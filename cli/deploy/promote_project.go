@@ -28,7 +28,12 @@ func promoteProject(ctx context.Context, in *command.Invocation) error {
 	}
 	step, status := api.TaskStep{PromoteProject: &request}, "paas projects info "+string(request.To)
 	done := func(o *display.Output) { o.Done("%s runs the images of %s", request.To, request.From) }
-	switch request.Releases = plan.Releases(); {
+	if request.Releases = plan.Releases(); len(request.Releases) > 0 && !in.Bool("dry-run") {
+		if err := in.ConfirmOnTerminal(ctx, "Promote to "+string(request.To)+"?"); err != nil {
+			return err
+		}
+	}
+	switch {
 	case in.Bool("dry-run"):
 		done = func(*display.Output) { in.EndDryRun() }
 	case len(request.Releases) == 0:

@@ -26,6 +26,9 @@ func UpdatesVerb() *command.Verb {
 				Flags: append(command.AppFlags(),
 					&cli.BoolFlag{Name: "check", Usage: "ask the registries even if there are recent results"}),
 				Examples: []string{"paas updates list", "paas updates list --check -p shop"}},
+			{Name: "start", Summary: "deploy the available image now", Needs: command.NeedsApp, Changes: true, Run: startUpdate,
+				About:    "The update first backs up volumes and linked databases, and is rolled back if it fails. It needs no policy.",
+				Examples: []string{"paas updates start -a blog"}},
 			{Name: "set", Summary: "set the update policy or the maintenance window", Needs: command.NeedsApp, Projects: true,
 				Changes: true, Run: setUpdates,
 				About: "notify checks daily and fires an alert. digest deploys the same tag when it moves, and patch also the\n" +
@@ -92,6 +95,23 @@ func listUpdates(ctx context.Context, in *command.Invocation) error {
 		}
 		o.Table([]string{"APP", "IMAGE", "UPDATE", "NEWEST", "POLICY"}, rows)
 		printUpdateNotes(o, all)
+	})
+}
+
+func startUpdate(ctx context.Context, in *command.Invocation) error {
+	s, err := in.Client.ImageStatus(ctx, in.App)
+	if err == nil && s.Stale {
+		_, err = in.Client.CheckImage(ctx, in.App)
+	}
+	if err == nil {
+		s, err = in.Client.StartUpdate(ctx, in.App)
+	}
+	if err != nil {
+		return err
+	}
+	return in.Print(s, func(o *display.Output) {
+		o.Done("The update of %s has started", in.App)
+		o.Next("paas updates -a " + string(in.App))
 	})
 }
 

@@ -124,13 +124,18 @@ func splitVisible(line string, columns int) (head, rest string) {
 	return line[:at], line[at:]
 }
 
+const dryRun = "--dry-run"
+
 // wrapWords appends words to head and wraps them to width. Continuation lines start at column under.
 func wrapWords(head string, words []string, under, width int) []string {
 	var out []string
 	line, used, empty := head, utf8.RuneCountInString(Visible(head)), true
-	for _, word := range words {
-		n := utf8.RuneCountInString(Visible(word))
-		if !empty && used+1+n > width {
+	for i, word := range words {
+		n, kept := utf8.RuneCountInString(Visible(word)), 0
+		if i+1 < len(words) && strings.HasPrefix(words[i+1], dryRun) { // without it, a copied line would make the change
+			kept = 1 + utf8.RuneCountInString(Visible(words[i+1]))
+		}
+		if !empty && used+1+n+kept > width {
 			out = append(out, line)
 			line, used, empty = strings.Repeat(" ", under), under, true
 		}

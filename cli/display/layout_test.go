@@ -73,3 +73,13 @@ func overlongLines(text string, width int) (out []string) {
 	}
 	return out
 }
+
+func TestADryRunStaysWithItsCommand(t *testing.T) {
+	for width := 20; width < 60; width++ {
+		for _, line := range wrapWords("", strings.Fields("each refusal names its file and line: paas apply --dry-run"), 0, width) {
+			if strings.HasSuffix(line, "apply") {
+				t.Errorf("at %d columns, a line is %q", width, line)
+			}
+		}
+	}
+}

@@ -88,7 +88,7 @@ func carryLinksVerb() *command.Verb {
 			agent, _ := in.Stdin.(*os.File)
 			if info, err := agent.Stat(); err != nil || info.Mode()&os.ModeSocket == 0 {
 				return cluster.Invalid("command", "cannot forward link traffic").Because("only an agent can start this command").
-					WithHint("link two apps: paas link APP OTHER")
+					WithHint("link two apps: paas links add APP OTHER")
 			}
 			signal.Reset() // SIGTERM ends it at once
 			return carrier.Serve(agent)

@@ -214,10 +214,7 @@ func dropContext(env func(string) string, dir string) (gone []string, current st
 	if err != nil {
 		return nil, "", err
 	}
-	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
-		if !sameDir(f.Context[name].Data, dir) {
-			continue
-		}
+	for _, name := range contextsOf(files, f, dir) {
 		if err := files.Drop(name); err != nil {
 			return gone, "", err
 		}
@@ -225,6 +222,22 @@ func dropContext(env func(string) string, dir string) (gone []string, current st
 	}
 	f, err = files.Contexts()
 	return gone, f.Current, err
+}
+
+// contextsOf returns the contexts of the cluster in dir. Further ones, such as those of coding agents, have the same CA.
+func contextsOf(files command.Settings, f command.ContextFile, dir string) []string {
+	names := slices.Sorted(maps.Keys(f.Context))
+	authority := func(name string) string {
+		pem, _ := os.ReadFile(files.CAFile(name)) // a context need not have one
+		return string(pem)
+	}
+	own := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !sameDir(f.Context[name].Data, dir) })
+	return slices.DeleteFunc(names, func(name string) bool {
+		return !slices.ContainsFunc(own, func(o string) bool {
+			return o == name || f.Context[name].Data == "" && f.Context[name].Server == f.Context[o].Server &&
+				authority(o) != "" && authority(o) == authority(name)
+		})
+	})
 }
 
 // portHolder names who listens on addr: a cluster of this host, or a program.

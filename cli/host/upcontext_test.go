@@ -6,6 +6,7 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -124,8 +125,8 @@ func TestPurgeForgetsItsContextsAndFallsBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, x := range []*command.Target{{Name: "prod", Server: "https://prod:1"},
-		{Name: "dev", Server: "https://127.0.0.1:1", Data: running}, {Name: "dev-2", Server: "https://127.0.0.1:2",
-			Data: other}} {
+		{Name: "dev", Server: "https://127.0.0.1:1", Data: running}, {Name: "dev-2.mcp.blog", Server: "https://127.0.0.1:2", CA: "own"},
+		{Name: "dev-2", Server: "https://127.0.0.1:2", CA: "own", Data: other}} {
 		if err := files.Put(x, command.MakeCurrent); err != nil {
 			t.Fatal(err)
 		}
@@ -134,7 +135,7 @@ func TestPurgeForgetsItsContextsAndFallsBack(t *testing.T) {
 	if who := portHolder(in, "127.0.0.1:1"); who != `the local cluster of context "dev" (`+running+")" {
 		t.Errorf("who listens: %s", who)
 	}
-	if gone, current, err := dropContext(env, other); err != nil || len(gone) != 1 || gone[0] != "dev-2" || current != "dev" {
+	if gone, current, err := dropContext(env, other); err != nil || !slices.Equal(gone, []string{"dev-2", "dev-2.mcp.blog"}) || current != "dev" {
 		t.Fatalf("gone %v, current %q, %v", gone, current, err)
 	}
 	if err := errors.Join(files.Put(&command.Target{Name: "stage", Server: "https://stage:1"}, command.KeepCurrent),

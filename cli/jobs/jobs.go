@@ -14,16 +14,16 @@ import (
 	"paas/cluster/format"
 )
 
-// Verb returns "paas jobs".
-func Verb() *command.Verb {
-	return &command.Verb{Name: "jobs", Group: command.GroupLook, Summary: "list, add and run cron jobs", Needs: command.NeedsApp,
+// Verb returns "paas jobs", which includes the commands for one-off jobs.
+func Verb(oneOff ...*command.Verb) *command.Verb {
+	return &command.Verb{Name: "jobs", Group: command.GroupLook, Summary: "manage cron jobs and one-off jobs", Needs: command.NeedsApp,
 		About: "A job comes from paas jobs set, a schedule in paas.toml, or a cron entry in app.json. It never runs twice for\n" +
 			"one due time. When clocks go forward, a skipped time runs at the change; when they go back, a repeated\n" +
 			"time runs only the first time. A schedule for every hour follows the clock instead.\n" +
 			"If a run's node is lost, the run counts as running until its timeout. Its result is then unknown, and it\n" +
-			"is not repeated. paas runs stop RUN ends that wait.",
+			"is not repeated. paas jobs cancel RUN ends that wait.",
 		Examples: []string{"paas jobs", "paas jobs run cleanup", "paas jobs history cleanup"},
-		Verbs: []*command.Verb{
+		Verbs: append([]*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list jobs with their last result and next due time",
 				Needs: command.NeedsApp, Examples: []string{"paas jobs list -a blog"}, Run: listJobs},
 			{Name: "history", Summary: "show the last 20 results of a job", Args: "NAME", Takes: command.One,
@@ -34,7 +34,7 @@ func Verb() *command.Verb {
 				Flags:    []cli.Flag{&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "do not wait for the result"}},
 				Examples: []string{"paas jobs run cleanup -a blog"}, Run: runJob},
 			setVerb(), removeVerb(),
-		}}
+		}, oneOff...)}
 }
 
 func listJobs(ctx context.Context, in *command.Invocation) error {

@@ -43,7 +43,7 @@ func runJob(ctx context.Context, in *command.Invocation) error {
 	result, err := awaitResult(ctx, in, job, run.Instance)
 	switch {
 	case ctx.Err() != nil:
-		return display.Interrupted(run.Instance+" keeps running", fmt.Sprintf("stop it: paas runs stop %s -a %s", run.Instance, in.App))
+		return display.Interrupted(run.Instance+" keeps running", fmt.Sprintf("stop it: paas jobs cancel %s -a %s", run.Instance, in.App))
 	case err != nil:
 		return err
 	case result.Status != cluster.RunSucceeded:
@@ -84,7 +84,7 @@ func awaitResult(ctx context.Context, in *command.Invocation, job cluster.Proces
 		default:
 			if list[i].NodeDown && !warned {
 				in.Out.Warnf("node %s is down; waiting for it until %s times out", list[i].NodeName, name)
-				in.Out.Notef("  To cancel the run: paas runs stop %s -a %s\n", name, in.App)
+				in.Out.Notef("  To cancel the run: paas jobs cancel %s -a %s\n", name, in.App)
 			}
 			reached, warned = time.Now(), list[i].NodeDown
 		}

@@ -24,6 +24,21 @@ type deployArguments struct {
 }
 
 func (s *server) deploy(ctx context.Context, in deployArguments) (any, error) {
+	return s.upload(ctx, in, "")
+}
+
+type rehearseArguments struct {
+	inApp
+	Dir   string `json:"dir,omitempty"`
+	Image string `json:"image,omitempty"`
+}
+
+func (s *server) rehearse(ctx context.Context, in rehearseArguments) (any, error) {
+	return s.upload(ctx, deployArguments{inApp: in.inApp, Dir: in.Dir, Image: in.Image}, api.RehearseIsolated)
+}
+
+// upload deploys a directory or an image, or rehearses that unless mode is "".
+func (s *server) upload(ctx context.Context, in deployArguments, mode api.RehearsalMode) (any, error) {
 	app, err := s.appOf(in.inApp)
 	memory, invalid := memoryOf(in.Memory)
 	if err = cmp.Or(err, invalid); err != nil {
@@ -41,9 +56,10 @@ func (s *server) deploy(ctx context.Context, in deployArguments) (any, error) {
 	return s.perform(ctx, []cluster.AppName{app}, func(ctx context.Context, op *operation) (err error) {
 		var res *api.DeployResult
 		if in.Image != "" {
-			res, err = s.client.DeployImage(ctx, app, api.DeployImage{Image: in.Image, Settings: settings}, op.report)
+			res, err = s.client.DeployImage(ctx, app, api.DeployImage{Image: in.Image, Settings: settings, Rehearse: mode}, op.report)
 		} else {
-			res, err = deploy.Directory(ctx, s.client, app, dir, api.DeploySource{Description: in.Message, Settings: settings}, op.report)
+			res, err = deploy.Directory(ctx, s.client, app, dir,
+				api.DeploySource{Description: in.Message, Settings: settings, Rehearse: mode}, op.report)
 		}
 		op.record(res)
 		return err
@@ -175,5 +191,18 @@ func (s *server) scale(ctx context.Context, in scaleArguments) (any, error) {
 			return err
 		}
 		return s.client.Settle(ctx, app, []cluster.ProcessType{process}, op.report)
+	})
+}
+
+func (s *server) restart(ctx context.Context, in inApp) (any, error) {
+	app, err := s.appOf(in)
+	if err != nil {
+		return nil, err
+	}
+	return s.perform(ctx, []cluster.AppName{app}, func(ctx context.Context, op *operation) error {
+		if err := s.client.Restart(ctx, app, api.Restart{}); err != nil {
+			return err
+		}
+		return s.client.Settle(ctx, app, nil, op.report)
 	})
 }

@@ -43,7 +43,7 @@ func (s *server) makePlan(ctx context.Context, in planArguments) (*compose.Resul
 	if err != nil {
 		return nil, nil, err
 	}
-	o := compose.Options{Dir: s.dir, Name: in.Project, Home: s.home, CommandLine: "paas plan",
+	o := compose.Options{Dir: s.dir, Name: in.Project, Home: s.home, CommandLine: "paas apply --dry-run",
 		Lookup: func(string) (string, bool) { return "", false }}
 	if in.File != "" {
 		o.Files = []string{path}

@@ -25,6 +25,10 @@ func TestAFixNamesTheToolThatDoesTheSame(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", line, got, want)
 		}
 	}
+	both := e.WithFixes(cluster.NewFix("see why", "paas events -a blog"), cluster.NewFix("list them", "paas volumes"))
+	if got, want := s.problemOf(both).Hint, "see why: call the tool events\nlist them: ask the user to run paas volumes"; got != want {
+		t.Errorf("got the hint %q, want %q", got, want)
+	}
 	c.readOnly = true
 	if calls := newServer(c).problemOf(e.WithFix("undo it", "paas rollback -a blog")).Calls; calls != nil {
 		t.Errorf("a read-only server suggests %v", calls)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/BurntSushi/toml"
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
@@ -22,18 +23,28 @@ func installVerb() *command.Verb {
 			"that token. Only the configuration is written to stdout.",
 		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "give access to all apps instead of one"},
 			&cli.BoolFlag{Name: "read-only", Usage: "use the scope agent-read, which changes nothing"},
+			&cli.StringFlag{Name: "client", Usage: "`NAME`: print the format of claude, cursor, vscode or codex", Value: "claude"},
 			&cli.StringFlag{Name: "ttl", Usage: "`DURATION`: time until the token expires, at most 366d", Value: "90d"}),
 		Examples: []string{"paas mcp install -a shop-staging > .mcp.json", "paas mcp install watcher -a shop --read-only"}}
 }
 
+// clientFiles has the configuration file of each value of --client.
+var clientFiles = map[string]string{"claude": ".mcp.json", "cursor": ".cursor/mcp.json", "vscode": ".vscode/mcp.json",
+	"codex": "~/.codex/config.toml"}
+
 // clientEntry is a server in the configuration that most MCP clients read.
 type clientEntry struct {
-	Command string            `json:"command"`
-	Args    []string          `json:"args"`
-	Env     map[string]string `json:"env,omitempty"`
+	Command string            `json:"command" toml:"command"`
+	Args    []string          `json:"args" toml:"args"`
+	Env     map[string]string `json:"env,omitempty" toml:"env,omitempty"`
 }
 
 func install(ctx context.Context, in *command.Invocation) error {
+	file, known := clientFiles[in.String("client")]
+	if !known {
+		return cluster.Invalid("arguments", "unknown client %s", cluster.Quote(in.String("client"))).
+			WithHint("use claude, cursor, vscode or codex")
+	}
 	request, err := tokenRequest(ctx, in)
 	if err != nil {
 		return err
@@ -70,8 +81,8 @@ func install(ctx context.Context, in *command.Invocation) error {
 		}
 	}
 	in.Out.Notef("Token %s (%s, %s) is valid until %s, and is stored as context %s.\n"+
-		"Add this to the agent's MCP configuration, such as .mcp.json or .cursor/mcp.json:\n",
-		made.ID, made.Name, made.ScopeName(), format.LocalTime(made.ExpiresAt), own.Name)
+		"Add this to the agent's MCP configuration, such as %s:\n",
+		made.ID, made.Name, made.ScopeName(), format.LocalTime(made.ExpiresAt), own.Name, file)
 	return printConfiguration(in, own.Name)
 }
 
@@ -140,5 +151,11 @@ func printConfiguration(in *command.Invocation, contextName string) error {
 	}
 	out := json.NewEncoder(in.Out.Out)
 	out.SetIndent("", "  ")
+	switch in.String("client") {
+	case "vscode":
+		return out.Encode(map[string]map[string]clientEntry{"servers": {name: entry}})
+	case "codex":
+		return toml.NewEncoder(in.Out.Out).Encode(map[string]map[string]clientEntry{"mcp_servers": {name: entry}})
+	}
 	return out.Encode(map[string]map[string]clientEntry{"mcpServers": {name: entry}})
 }

@@ -31,13 +31,14 @@ type outcome struct {
 	Release    cluster.ReleaseVersion `json:"release,omitempty"`
 	URL        string                 `json:"url,omitempty"`
 	// Releases has the new release of each service of a project.
-	Releases map[string]cluster.ReleaseVersion `json:"releases,omitempty"`
-	Step     string                            `json:"step,omitempty"`
-	Next     string                            `json:"next,omitempty"`
-	Warnings []string                          `json:"warnings,omitempty"`
-	Error    *problem                          `json:"error,omitempty"`
-	Fixes    []fix                             `json:"fixes,omitempty"`
-	Log      []string                          `json:"untrusted_log,omitempty"`
+	Releases  map[string]cluster.ReleaseVersion `json:"releases,omitempty"`
+	Rehearsal *api.RehearsalResult              `json:"rehearsal,omitempty"`
+	Step      string                            `json:"step,omitempty"`
+	Next      string                            `json:"next,omitempty"`
+	Warnings  []string                          `json:"warnings,omitempty"`
+	Error     *problem                          `json:"error,omitempty"`
+	Fixes     []fix                             `json:"fixes,omitempty"`
+	Log       []string                          `json:"untrusted_log,omitempty"`
 }
 
 // operation is a change that can outlast the call that began it. A build ends with its request, so this process keeps
@@ -117,7 +118,7 @@ func (op *operation) record(res *api.DeployResult) {
 	}
 	op.update(func(o *outcome) {
 		o.Build, o.Deployment = cmp.Or(res.Build, o.Build), cmp.Or(res.Deployment, o.Deployment)
-		o.Release, o.URL = cmp.Or(res.Release, o.Release), cmp.Or(res.URL, o.URL)
+		o.Release, o.URL, o.Rehearsal = cmp.Or(res.Release, o.Release), cmp.Or(res.URL, o.URL), cmp.Or(res.Rehearsal, o.Rehearsal)
 	})
 }
 

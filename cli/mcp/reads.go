@@ -96,6 +96,28 @@ func (s *server) releases(ctx context.Context, in releasesArguments) (any, error
 	return map[string]any{"current_release": app.Current, "releases": list}, nil
 }
 
+type eventsArguments struct {
+	inApp
+	Limit  uint8  `json:"limit,omitempty" jsonschema:"default: 50"`
+	Search string `json:"search,omitempty"`
+}
+
+func (s *server) events(ctx context.Context, in eventsArguments) (any, error) {
+	app, err := s.appOf(in.inApp)
+	if err != nil {
+		return nil, err
+	}
+	page, err := s.client.ListEvents(ctx, api.EventQuery{App: app, Limit: int(in.Limit), Search: in.Search})
+	if err != nil {
+		return nil, err
+	}
+	lines := []string{}
+	for _, e := range page.Items {
+		lines = append(lines, fmt.Sprintf("%s %s: %s", format.Second(e.At), e.Actor, e.Text))
+	}
+	return map[string][]string{"untrusted_log": lines}, nil // a text may quote an app's output
+}
+
 type logsArguments struct {
 	inApp
 	Lines   uint16              `json:"lines,omitempty" jsonschema:"default: 100; at most 2000"`

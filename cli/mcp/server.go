@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"github.com/google/jsonschema-go/jsonschema"
-	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"paas/api"
@@ -56,14 +55,18 @@ func newServer(c config) *server {
 	add(s, reads, "logs", "Read or search the newest log lines of an app.", s.logs)
 	add(s, reads, "metrics", "Show an app's requests, errors, latency, CPU and memory, or run a PromQL query.", s.metrics)
 	add(s, reads, "releases", "List an app's releases, newest first.", s.releases)
+	add(s, reads, "events", "List who changed what in an app, newest last.", s.events)
 	add(s, reads, "help", "Read the manual: a topic such as paas.toml or compose, a command, an error code, or search words.", s.help)
 	add(s, reads, "plan", "Show what applying a Compose file would change. Returns the plan_id for apply.", s.plan)
 	add(s, reads, "more", "Get the next part of a result that has a next_cursor.", s.more)
 	if c.readOnly {
 		return s
 	}
+	add(s, nil, "create", "Create an app, or a database that is linked to it, or both. Then call deploy.", s.create)
 	add(s, nil, "deploy", "Build and deploy the working directory, including uncommitted changes, or an image. "+
 		"If the state is in_progress, call status with wait.", s.deploy)
+	add(s, nil, "rehearse", "Try a deployment and its migrations on copies of the app's databases, and release nothing.", s.rehearse)
+	add(s, nil, "restart", "Replace the replicas of an app, without downtime.", s.restart)
 	add(s, nil, "apply", "Apply a Compose file as planned. It never destroys a service.", s.apply)
 	add(s, nil, "rollback", "Return an app to the code and variables of an earlier release. Data is not changed.", s.rollback)
 	add(s, nil, "scale", "Set the number of replicas of a process type, or their memory limit.", s.scale)
@@ -92,7 +95,7 @@ func add[In any](s *server, hints *sdk.ToolAnnotations, name, description string
 	s.protocol.AddTool(tool, func(ctx context.Context, r *sdk.CallToolRequest) (*sdk.CallToolResult, error) {
 		var in In
 		if err := decodeArguments(r.Params.Arguments, resolved, &in); err != nil {
-			return nil, badArgument("%.300s", err)
+			return s.respond(nil, badArgument("%.300s", err))
 		}
 		return s.respond(run(ctx, in))
 	})
@@ -112,9 +115,9 @@ func decodeArguments(data json.RawMessage, schema *jsonschema.Resolved, into any
 	return json.Unmarshal(data, into)
 }
 
-// badArgument returns a protocol error. The session continues after it.
+// badArgument returns an error that reaches the agent as a result, because clients need not show it a protocol error.
 func badArgument(format string, args ...any) error {
-	return &jsonrpc.Error{Code: jsonrpc.CodeInvalidParams, Message: "invalid arguments: " + fmt.Sprintf(format, args...)}
+	return cluster.Invalid("arguments", "invalid arguments").Because(format, args...)
 }
 
 // problem is a cluster.Error for an agent.
@@ -132,14 +135,11 @@ func (s *server) problemOf(err error) *problem {
 		return nil
 	}
 	e := display.AsError(s.explain(err))
-	return &problem{Code: e.Code, Message: e.Message, Reason: e.Reason, Hint: e.Hint, Calls: s.callsFor(e.AllFixes())}
+	return &problem{Code: e.Code, Message: e.Message, Reason: e.Reason, Hint: s.hintOf(e), Calls: s.callsFor(e.AllFixes())}
 }
 
 // respond encodes what a tool has returned. If there is an error, a result that is not nil already describes it.
 func (s *server) respond(result any, err error) (*sdk.CallToolResult, error) {
-	if invalid, ok := errors.AsType[*jsonrpc.Error](err); ok {
-		return nil, invalid
-	}
 	if result == nil {
 		result = map[string]*problem{"error": s.problemOf(err)}
 	}

@@ -161,8 +161,8 @@ func (s *session) call(tool, arguments string, wants ...string) (text string, fa
 }
 
 func TestToolsAreFewAndShort(t *testing.T) {
-	const reads = "apps help logs metrics more plan releases status"
-	for readOnly, writes := range map[bool]string{false: "apply config_set deploy rollback scale", true: ""} {
+	const reads = "apps events help logs metrics more plan releases status"
+	for readOnly, writes := range map[bool]string{false: "apply config_set create deploy rehearse restart rollback scale", true: ""} {
 		inSession(t, func(c *config) { c.readOnly = readOnly }, func(s *session) {
 			list, err := s.ListTools(s.t.Context(), nil)
 			if err != nil {
@@ -185,24 +185,38 @@ func TestToolsAreFewAndShort(t *testing.T) {
 	}
 }
 
-func TestBadCallsAreProtocolErrorsAndChangeNothing(t *testing.T) {
+func TestBadArgumentsAreToolErrorsAndChangeNothing(t *testing.T) {
 	inSession(t, nil, func(s *session) {
-		for _, line := range []string{`destroy {}`, `status []`, `status {"app":7}`, `status {"app":"../x"}`, `status {"ap":"blog"}`,
+		for _, line := range []string{`create {"database":"oracle"}`, `events {"limit":-1}`, `status []`, `status {"app":7}`, `status {"app":"../x"}`, `status {"ap":"blog"}`,
 			`logs {"lines":-1}`, `logs {"lines":2001}`, `logs {"grep":"("}`, `logs {"since":"soon"}`, `logs {"source":"disk"}`,
 			`metrics {"since":"1s"}`, `help {"topic":"--man /tmp"}`, `more {}`, `apply {}`, `scale {}`, `scale {"replicas":-1}`,
 			`scale {"replicas":1.5}`, `scale {"replicas":1,"memory":"1G"}`, `scale {"memory":"much"}`, `config_set {"values":{}}`,
 			`config_set {"values":{"A":null}}`, `config_set {"values":{"A":"1"},"unset":["B"]}`, `rollback {"release":"v1"}`,
 			`deploy {"image":"a:1","dir":"."}`, `deploy {"port":70000}`} {
 			tool, arguments, _ := strings.Cut(line, " ")
-			_, err := s.CallTool(s.t.Context(), &sdk.CallToolParams{Name: tool, Arguments: json.RawMessage(arguments)})
-			if e, ok := errors.AsType[*jsonrpc.Error](err); !ok || e.Code != jsonrpc.CodeInvalidParams {
-				s.t.Errorf("%s: %v", line, err)
+			if r, err := s.CallTool(s.t.Context(), &sdk.CallToolParams{Name: tool, Arguments: json.RawMessage(arguments)}); err != nil || !r.IsError {
+				s.t.Errorf("%s: %v, %v", line, r, err)
 			}
+		}
+		_, err := s.CallTool(s.t.Context(), &sdk.CallToolParams{Name: "destroy"})
+		if e, ok := errors.AsType[*jsonrpc.Error](err); !ok || e.Code != jsonrpc.CodeInvalidParams {
+			s.t.Errorf("an unknown tool: %v", err)
 		}
 		if calls := s.fake.Calls(); len(calls) > 0 {
 			s.t.Errorf("the server was asked: %v", calls)
 		}
 		s.call("apps", `{}`, `"default_app":"blog"`)
+	})
+}
+
+func TestCreateAddsWhatIsMissing(t *testing.T) {
+	inSession(t, nil, func(s *session) {
+		s.call("create", `{"database":"postgres"}`, `"succeeded"`, "DATABASE_URL")
+		s.call("restart", `{}`, `"succeeded"`)
+		calls := strings.Join(s.fake.Calls(), "\n")
+		if strings.Contains(calls, "CreateApp") || !strings.Contains(calls, "CreateService blog-db") || !strings.Contains(calls, "Restart blog") {
+			s.t.Errorf("the calls were:\n%s", calls)
+		}
 	})
 }
 

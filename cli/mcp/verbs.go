@@ -3,7 +3,6 @@ package mcp
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 
@@ -47,14 +46,11 @@ func serve(ctx context.Context, in *command.Invocation) error {
 	if in.Out.OutTTY {
 		in.Out.Notef("Waiting for an MCP client on stdin. To set one up, run: paas mcp install\n")
 	}
-	err = s.run(ctx, &sdk.IOTransport{Reader: io.NopCloser(in.Stdin), Writer: keepOpen{in.Out.Out}})
+	conn := newStdio(in.Stdin, in.Out.Out)
+	err = s.run(ctx, &sdk.IOTransport{Reader: conn, Writer: conn})
 	if err != nil && ctx.Err() == nil {
 		return cluster.Invalid("arguments", "the MCP session ended").Because("%.200s", err).
 			WithHint("let a coding agent start this command; for its configuration, run: paas mcp install")
 	}
 	return nil
 }
-
-type keepOpen struct{ io.Writer }
-
-func (keepOpen) Close() error { return nil }

@@ -28,7 +28,8 @@ func AlertsVerb() *command.Verb {
 		Examples: []string{"paas alerts", "paas alerts targets add ops --webhook https://alerts.example.com/hook",
 			"paas alerts test"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list firing alerts and all rules",
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list firing alerts and rules",
+				Flags: []cli.Flag{&cli.BoolFlag{Name: "all", Usage: "also list the unchanged built-in rules, as piped output always does"}},
 				Needs: command.NeedsServer, Run: listAlerts, Examples: []string{"paas alerts list"}},
 			{Name: "add", Summary: "add or replace an alert rule", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsServer, Run: addAlert,
@@ -84,10 +85,18 @@ func listAlerts(ctx context.Context, in *command.Invocation) error {
 		o.Notef("\n")
 		var rows [][]string
 		for _, r := range list.Rules {
-			rows = append(rows, []string{string(r.Name), ruleState(o, &r, list.Silences), string(r.Severity),
-				durationText(r.For), queryText(o, r.Query)})
+			silenced := slices.ContainsFunc(list.Silences, func(s cluster.Silence) bool { return s.Rule == r.Name })
+			if r.Own || r.Off || silenced || in.Bool("all") || !o.OutTTY {
+				rows = append(rows, []string{string(r.Name), ruleState(o, &r, list.Silences), string(r.Severity),
+					durationText(r.For), queryText(o, r.Query)})
+			}
 		}
-		o.Table([]string{"RULE", "STATE", "SEVERITY", "AFTER", "QUERY"}, rows)
+		if len(rows) > 0 {
+			o.Table([]string{"RULE", "STATE", "SEVERITY", "AFTER", "QUERY"}, rows)
+		}
+		if n := len(list.Rules) - len(rows); n > 0 {
+			o.Notef("%s on. To list them: paas alerts --all\n", format.Count(n, "built-in rule"))
+		}
 		for _, r := range list.Rules {
 			if r.Problem != "" {
 				o.Warnf("rule %s cannot fire: %s", r.Name, format.OneLine(r.Problem))

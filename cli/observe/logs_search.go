@@ -40,6 +40,7 @@ func searchFlags() []cli.Flag {
 		&cli.StringFlag{Name: "release", Usage: "`VERSION`: show only this release, such as v7"},
 		&cli.StringFlag{Name: "level", Usage: "`LEVEL`: minimum log level: debug, info, warn or error"},
 		&cli.StringSliceFlag{Name: "source", Usage: "`SOURCE`: show only app, router, build, platform or audit logs; repeatable"},
+		&cli.StringFlag{Name: "status", Usage: "`CODE`: show only requests with this status, such as 404 or 5xx"},
 		&cli.StringFlag{Name: "grep", Aliases: []string{"g"},
 			Usage: "`REGEXP`: show only lines that match this regular expression"},
 		&cli.StringFlag{Name: "query", Usage: "`QUERY`: show only lines that match this LogsQL query"},
@@ -65,7 +66,10 @@ func parseSearch(in *command.Invocation, process cluster.ProcessType, instance s
 		}
 		q.Sources = append(q.Sources, cluster.LogSource(s))
 	}
-	var err error
+	err := selectStatus(in, &q)
+	if err != nil {
+		return q, err
+	}
 	now := time.Now()
 	if q.Since, err = ParseTime("since", in.String("since"), now); err != nil {
 		return q, err
@@ -86,6 +90,24 @@ func parseSearch(in *command.Invocation, process cluster.ProcessType, instance s
 		q.Last = in.Int("lines") // 0 only with --follow, which then shows nothing old
 	}
 	return q, nil
+}
+
+var statusRE = cluster.Pattern(`^[1-5](?:\d\d|xx)$`)
+
+// selectStatus limits a search to the requests of --status.
+func selectStatus(in *command.Invocation, q *logline.Search) error {
+	status := strings.ToLower(in.String("status"))
+	switch {
+	case !in.IsSet("status"):
+		return nil
+	case !statusRE().MatchString(status):
+		return cluster.Invalid("query", "--status %s is not valid", cluster.Quote(status)).WithHint("use a value such as 404 or 5xx")
+	case q.Query != "" || slices.ContainsFunc(q.Sources, func(s cluster.LogSource) bool { return s != cluster.LogSourceRouter }):
+		return cluster.Invalid("query", "--status cannot be combined with --query, or with another source than router").
+			WithHint("filter in the query instead, as in: --query 'status:5*'")
+	}
+	q.Sources, q.Query = []cluster.LogSource{cluster.LogSourceRouter}, "status:"+strings.Replace(status, "xx", "*", 1)
+	return nil
 }
 
 // ParseTime parses an absolute time, or a duration before now.

@@ -11,18 +11,21 @@ import (
 	"paas/cluster"
 )
 
-// RunsVerb returns the command "paas runs".
+// JobVerbs returns the commands "runs" and "cancel" of "paas jobs".
+func JobVerbs() []*command.Verb {
+	return []*command.Verb{
+		{Name: "runs", Summary: "list running one-off jobs", Needs: command.NeedsApp,
+			Examples: []string{"paas jobs runs -a blog"}, Run: listRuns},
+		{Name: "cancel", Summary: "stop a one-off job or a run of a cron job", Args: "RUN", Takes: command.One, Needs: command.NeedsApp,
+			Changes: true, Examples: []string{"paas jobs cancel run.4711 -a blog"}, Run: stopRun},
+	}
+}
+
+// RunsVerb returns the hidden command "paas runs", the earlier spelling of JobVerbs.
 func RunsVerb() *command.Verb {
-	return &command.Verb{Name: "runs", Group: command.GroupLook, Summary: "list and stop one-off jobs",
-		Needs:    command.NeedsApp,
-		Examples: []string{"paas runs", "paas runs stop run.4711"},
-		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list running one-off jobs",
-				Needs: command.NeedsApp, Examples: []string{"paas runs list -a blog"}, Run: listRuns},
-			{Name: "stop", Summary: "stop a one-off job or a run of a cron job", Args: "NAME", Takes: command.One, Needs: command.NeedsApp,
-				Changes:  true,
-				Examples: []string{"paas runs stop run.4711 -a blog"}, Run: stopRun},
-		}}
+	verbs := JobVerbs()
+	verbs[0].Name, verbs[0].Aliases, verbs[1].Name = "list", []string{"ls"}, "stop"
+	return &command.Verb{Name: "runs", Hidden: true, Summary: "list and stop one-off jobs", Verbs: verbs}
 }
 
 // startRun starts a detached command.
@@ -37,7 +40,7 @@ func startRun(ctx context.Context, in *command.Invocation, env map[string]cluste
 	return in.Print(run, func(o *display.Output) {
 		o.Done("%s started on %s", run.Instance, run.NodeName)
 		app := " -a " + string(in.App)
-		o.Notef("  Logs:   paas logs run --follow%s\n  Stop:   paas runs stop %s%s\n  Result: paas events%s\n",
+		o.Notef("  Logs:   paas logs run --follow%s\n  Stop:   paas jobs cancel %s%s\n  Result: paas events%s\n",
 			app, run.Instance, app, app)
 	})
 }

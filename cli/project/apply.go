@@ -39,6 +39,18 @@ type applier struct {
 	logs map[string][]string // the last lines of each failed service; guarded by mu
 }
 
+func applyOrPlan(ctx context.Context, in *command.Invocation) error {
+	switch dryRun := in.Bool("dry-run"); {
+	case dryRun && in.IsSet("plan-id"):
+		return cluster.Invalid("arguments", "--plan-id cannot be combined with --dry-run").WithHint("specify only one")
+	case dryRun:
+		return showPlan(ctx, in)
+	case in.Bool("exit-code"):
+		return cluster.Invalid("arguments", "--exit-code needs --dry-run").WithHint("run: paas apply --dry-run --exit-code")
+	}
+	return apply(ctx, in)
+}
+
 func apply(ctx context.Context, in *command.Invocation) error {
 	selected, err := selectProject(ctx, in)
 	if err != nil {
@@ -55,13 +67,13 @@ func apply(ctx context.Context, in *command.Invocation) error {
 	if err := project.Refusal(plan); err != nil {
 		return err
 	}
-	if id := in.String("plan"); in.IsSet("plan") && !plan.Within(id) {
+	if id := in.String("plan-id"); in.IsSet("plan-id") && !plan.Within(id) {
 		return cluster.Conflict("plan_stale", "nothing was applied").Because("the plan is now %s, not %.20q", plan.ID, id).
-			WithHint("review the new plan: paas plan")
+			WithHint("review the new plan: paas apply --dry-run")
 	}
 	if file.Project.MoveData = len(plan.Moves) > 0; file.Project.MoveData {
 		err = in.ConfirmName(ctx, string(plan.Project), api.ToConfirm(plan.Effects, plan.Moves))
-	} else if plan.Changed() && !in.IsSet("plan") {
+	} else if plan.Changed() && !in.IsSet("plan-id") {
 		err = in.Confirm(ctx, "Apply this plan?")
 	}
 	if err != nil {

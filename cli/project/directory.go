@@ -17,7 +17,7 @@ type Planned struct {
 	in   *command.Invocation
 }
 
-// PlanFile plans a Compose file as "paas plan -f" does. change may modify the translated project first.
+// PlanFile plans a Compose file as "paas apply --dry-run -f" does. change may modify the translated project first.
 func PlanFile(ctx context.Context, in *command.Invocation, name string, change func(*api.Project)) (*Planned, error) {
 	o, err := options(in)
 	if err != nil {

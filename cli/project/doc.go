@@ -1,2 +1,2 @@
-// Package project has the commands for Compose projects: paas plan, apply, export and templates.
+// Package project has the commands for Compose projects: paas apply, projects, export and templates.
 package project

@@ -122,9 +122,8 @@ func approveVerb() *command.Verb {
 		Summary: "review and approve a commit that has risky effects",
 		About: "Shows the plan of the commit that waits, and asks. The commit is then applied in the background, with your\n" +
 			"rights. A newer commit replaces one that waits.",
-		Flags: []cli.Flag{planOnlyFlag(),
-			&cli.StringFlag{Name: "plan", Usage: "`ID`: approve without a prompt, if the waiting plan has this ID"}},
-		Examples: []string{"paas projects approve shop", "paas projects approve shop --plan 4f2c9e1d8b7a"}}
+		Flags:    []cli.Flag{planOnlyFlag(), planIDFlag("approve without a prompt, if the waiting plan has this ID")},
+		Examples: []string{"paas projects approve shop", "paas projects approve shop --plan-id 4f2c9e1d8b7a"}}
 }
 
 func approveCommit(ctx context.Context, in *command.Invocation) error {
@@ -146,14 +145,14 @@ func approveCommit(ctx context.Context, in *command.Invocation) error {
 		plan.Effects, plan.Moves = nil, nil // the reasons include them
 		printPlan(in.Out, localPlan{ProjectPlan: &plan})
 	}
-	id := in.String("plan")
+	id := in.String("plan-id")
 	switch {
 	case in.Bool("dry-run"):
 		return in.Print(held, func(*display.Output) { in.EndDryRun() })
-	case in.IsSet("plan"):
+	case in.IsSet("plan-id"):
 	case !in.MayAsk():
 		return cluster.Invalid("yes", "paas projects approve requires confirmation").Because("cannot prompt without a terminal").
-			WithHint("confirm with: paas projects approve " + string(name) + " --plan " + held.ID)
+			WithHint("confirm with: paas projects approve " + string(name) + " --plan-id " + held.ID)
 	default:
 		id, err = held.ID, in.Confirm(ctx, "Apply this commit?")
 	}

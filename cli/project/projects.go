@@ -22,8 +22,8 @@ func ProjectsVerb() *command.Verb {
 			Examples: []string{"paas projects " + name + " " + strings.NewReplacer("NAME", "shop", "APP...", "blog", "APP", "blog").Replace(args)}}
 	}
 	return &command.Verb{Name: "projects", Aliases: []string{"project"}, Group: command.GroupStart, Summary: "group apps, and clone them as environments",
-		About: "A project's apps share variables and roles. Select a project with -p in paas config, access, source, reviews,\n" +
-			"status and promote, and with --project in paas logs. See also: paas help projects.md",
+		About: "A project's apps share variables and roles. Select a project with -p, and in paas logs with --project.\n" +
+			"See also: paas help projects.md",
 		Examples: []string{"paas projects", "paas projects create shop --adopt web --adopt db", "paas projects clone shop staging"},
 		Verbs: []*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list projects and their environments", Needs: command.NeedsServer,
@@ -37,6 +37,11 @@ func ProjectsVerb() *command.Verb {
 			verb("info", "NAME", "show the apps of a project with their status", command.One, showProject),
 			verb("add", "NAME APP...", "add existing apps and databases to a project", command.Arity{Min: 2, Max: -1}, addApps),
 			verb("remove", "NAME APP", "take an added app out of a project; it keeps running", command.Arity{Min: 2, Max: 2}, removeApp),
+			{Name: "rename", Args: "NAME TITLE", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Run: renameProject,
+				Summary: "set the display name of a project",
+				About: "The dashboard shows TITLE. Commands, Compose files and Git remotes keep using NAME, and the apps keep their\n" +
+					"names and addresses. To rename one of those, see: paas apps rename --help",
+				Examples: []string{"paas projects rename shop 'Web shop'"}},
 			cloneVerb(), diffVerb(), approveVerb(),
 			verb("protect", "NAME", "reserve secrets, shells and data for operators, and prevent destruction", command.One, protect(true)),
 			verb("unprotect", "NAME", "lift the protection of a project", command.One, protect(false)),
@@ -45,9 +50,8 @@ func ProjectsVerb() *command.Verb {
 				Needs: command.NeedsServer, Run: destroyProject,
 				About: "Destroys all apps and databases of the project, and its review environments. Their volumes are kept unless\n" +
 					"you pass --data. Backups expire as usual.",
-				Flags: []cli.Flag{&cli.BoolFlag{Name: "data", Usage: "also destroy the volumes, including those of databases"},
-					&cli.StringFlag{Name: "confirm", Usage: "`NAME`: confirm with the project's name instead of a prompt"}},
-				Examples: []string{"paas projects destroy shop-staging --data --confirm shop-staging"}},
+				Flags:    command.DestroyFlags(&cli.BoolFlag{Name: "data", Usage: "also destroy the volumes, including those of databases"}),
+				Examples: []string{"paas projects destroy shop-staging --data --yes"}},
 		}}
 }
 
@@ -94,6 +98,7 @@ func traits(p api.ProjectSummary) (all []string) {
 			all = append(all, fmt.Sprintf(format, args...))
 		}
 	}
+	add(p.Title != "", "shown as %s", p.Title)
 	if p.Review != nil {
 		add(true, "%s of %s", p.Review.ID.Describe(), p.Parent)
 	}
@@ -144,6 +149,13 @@ func update(ctx context.Context, in *command.Invocation, change api.UpdateProjec
 	return in.Print(info, func(o *display.Output) { o.Done("project %s %s", name, done) })
 }
 
+func renameProject(ctx context.Context, in *command.Invocation) error {
+	if err := cluster.ValidateProjectTitle(in.Arg(1)); err != nil {
+		return err
+	}
+	return update(ctx, in, api.UpdateProject{Title: new(in.Arg(1))}, "is shown as "+in.Arg(1)+"; commands and files keep using "+in.Arg(0))
+}
+
 func restoreConfig(ctx context.Context, in *command.Invocation) error {
 	return update(ctx, in, api.UpdateProject{RestoreConfig: true}, "has the shared variables of the destroyed project, except where it had its own")
 }
@@ -180,7 +192,7 @@ func destroyProject(ctx context.Context, in *command.Invocation) error {
 		return cluster.Conflict("project", "project %s was not destroyed", name).Because("it is protected").
 			WithHint("lift the protection first: paas projects unprotect " + string(name))
 	}
-	if err := in.ConfirmName(ctx, string(name), info.Destruction(in.Bool("data"))); err != nil {
+	if err := in.ConfirmDestruction(ctx, string(name), info.Destruction(in.Bool("data"))); err != nil {
 		return err
 	}
 	if err := in.Client.DestroyProject(ctx, name, name, in.Bool("data")); err != nil {

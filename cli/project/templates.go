@@ -193,7 +193,7 @@ func showTemplate(ctx context.Context, in *command.Invocation) error {
 		}
 		return in.Print(t, func(o *display.Output) {
 			o.Done("saved template %s in %s", t.Name, dir)
-			o.Next("paas plan -f " + format.ShellQuote(filepath.Join(dir, "compose.yaml")))
+			o.Next("paas apply --dry-run -f " + format.ShellQuote(filepath.Join(dir, "compose.yaml")))
 		})
 	}
 	return in.Print(t, func(o *display.Output) {

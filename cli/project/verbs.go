@@ -24,29 +24,35 @@ func fileFlags(own ...cli.Flag) []cli.Flag {
 	}, own...)
 }
 
-// PlanVerb returns the command "paas plan".
+func exitCodeFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "exit-code", Usage: "with --dry-run, exit with 10 if there are changes"}
+}
+
+// planIDFlag was released as --plan, which is also the size of a database.
+func planIDFlag(usage string) cli.Flag {
+	return &cli.StringFlag{Name: "plan-id", Aliases: []string{"plan"}, Usage: "`ID`: " + usage}
+}
+
+// PlanVerb returns the hidden command "paas plan", the earlier spelling of "paas apply --dry-run".
 func PlanVerb() *command.Verb {
-	return &command.Verb{Name: "plan", Group: command.GroupChange, Summary: "show what applying a Compose file would change",
-		Needs: command.NeedsServer, Run: showPlan,
-		About: "Lists what becomes public, what is created, changed, restarted, ignored or refused, whether it fits,\n" +
-			"and whether it survives the loss of a node or zone. It changes nothing, and shows no values of\n" +
-			"variables or files. See also: paas help compose",
-		Flags:    fileFlags(&cli.BoolFlag{Name: "exit-code", Usage: "exit with 10 if there are changes"}),
-		Examples: []string{"paas plan", "paas plan -f compose.yaml -f production.yaml --exit-code", "paas plan --template gitea"}}
+	return &command.Verb{Name: "plan", Hidden: true, Summary: "show what applying a Compose file would change",
+		Needs: command.NeedsServer, Run: showPlan, Flags: fileFlags(exitCodeFlag()), Examples: []string{"paas apply --dry-run"}}
 }
 
 // ApplyVerb returns the command "paas apply".
 func ApplyVerb() *command.Verb {
 	return &command.Verb{Name: "apply", Group: command.GroupChange, Summary: "deploy the services of a Compose file",
-		Needs: command.NeedsServer, Run: apply,
+		Needs: command.NeedsServer, Run: applyOrPlan,
 		About: "Shows the plan and asks. Then it creates apps, databases, volumes, links and domains, and makes one\n" +
 			"release for each changed app, in the order of depends_on. A release that fails is rolled back, and\n" +
-			"the services that depend on it are left as they are. After a failure or an interruption, run it again.",
-		Flags: fileFlags(command.YesFlag(),
+			"the services that depend on it are left as they are. After a failure or an interruption, run it again.\n\n" +
+			"The plan lists what becomes public, what is created, changed, restarted, ignored or refused, whether it\n" +
+			"fits, and whether it survives the loss of a node or zone. It shows no values of variables or files.",
+		Flags: fileFlags(command.YesFlag(), planOnlyFlag(), exitCodeFlag(),
 			&cli.StringFlag{Name: "confirm", Usage: "`PROJECT`: confirm a plan that moves a service to another database or volume"},
-			&cli.StringFlag{Name: "plan", Usage: "`ID`: apply only if the plan still has this ID, as paas plan has shown it"}),
-		Examples: []string{"paas apply", "paas apply --yes --prune", "paas apply --template gitea -p code",
-			"paas apply --template coolify/umami --managed-databases"}}
+			planIDFlag("apply only if the plan still has this ID, as --dry-run has shown it")),
+		Examples: []string{"paas apply", "paas apply --dry-run -f compose.yaml -f production.yaml --exit-code", "paas apply --yes --prune",
+			"paas apply --template gitea -p code", "paas apply --template coolify/umami --managed-databases"}}
 }
 
 // ExportVerb returns the command "paas export".

@@ -15,16 +15,26 @@ import (
 	"paas/cluster"
 )
 
-// LinkVerb returns the command "paas link".
-func LinkVerb() *command.Verb {
-	return &command.Verb{Name: "link", Group: command.GroupChange,
+// LinksVerb returns the command "paas links".
+func LinksVerb() *command.Verb {
+	return &command.Verb{Name: "links", Group: command.GroupChange, Summary: "connect apps to databases and to each other",
+		Examples: []string{"paas links -a blog", "paas links add blog db"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list an app's linked databases and apps", Needs: command.NeedsApp,
+				Run: listLinks, Examples: []string{"paas links list -a blog"}},
+			addLinkVerb(), removeLinkVerb(),
+		}}
+}
+
+func addLinkVerb() *command.Verb {
+	return &command.Verb{Name: "add",
 		Summary: "connect an app to a database or another app", Args: "[APP] OTHER",
 		Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: linkApp,
 		About: "APP can then reach OTHER at OTHER.internal on the private network. Its URL is set in an environment\n" +
 			"variable, which creates a release: DATABASE_URL or REDIS_URL for a database, OTHER_URL for an app.\n" +
 			"Links are one-way, and apps without a link cannot reach either side.\n\n" +
 			"For each NAME, --databases creates the database app_NAME in any kind but Valkey, and sets\n" +
-			"NAME_DATABASE_URL. Rails 8 needs cache, queue and cable. paas unlink keeps their data.\n" +
+			"NAME_DATABASE_URL. Rails 8 needs cache, queue and cable. paas links remove keeps their data.\n" +
 			"On an existing link, --databases sets only the missing variables, unless you add --replace.\n\n" +
 			"If --replace takes the variable from a database of the same kind, the app's other variables that refer\n" +
 			"to that database move too, and so do its additional databases.\n\n" +
@@ -39,27 +49,19 @@ func LinkVerb() *command.Verb {
 			&cli.StringSliceFlag{Name: "databases", Usage: "`NAMES`: additional databases, separated by commas"},
 			&cli.BoolFlag{Name: "pool", Usage: "connect through the connection pool of a Postgres database; --pool=false undoes it"},
 			&cli.BoolFlag{Name: "replace", Usage: "overwrite variables that are already set"})...),
-		Examples: []string{"paas link blog db", "paas link blog shop", "paas link blog archive --as ARCHIVE_URL",
-			"paas link blog db --databases cache,queue,cable", "paas link blog db --pool"}}
+		Examples: []string{"paas links add blog db", "paas links add blog shop", "paas links add blog archive --as ARCHIVE_URL",
+			"paas links add blog db --databases cache,queue,cable", "paas links add blog db --pool"}}
 }
 
-// UnlinkVerb returns the command "paas unlink".
-func UnlinkVerb() *command.Verb {
-	return &command.Verb{Name: "unlink", Group: command.GroupChange, Summary: "remove a link and its environment variable",
+func removeLinkVerb() *command.Verb {
+	return &command.Verb{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a link and its environment variable",
 		Args: "[APP] OTHER", Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: unlinkApp,
 		About: "The app is first deployed without the variable; if that fails, the link is kept. With --now or\n" +
 			"--detach, new connections are refused almost immediately. Open connections last until their\n" +
 			"containers stop.",
 		Flags: command.WaitFlags(append(command.AppFlags(), command.DryRunFlag(),
 			&cli.BoolFlag{Name: "now", Usage: "remove the link without waiting for the deployment"})...),
-		Examples: []string{"paas unlink blog db"}}
-}
-
-// LinksVerb returns the command "paas links".
-func LinksVerb() *command.Verb {
-	return &command.Verb{Name: "links", Group: command.GroupLook,
-		Summary: "list an app's linked databases and apps", Needs: command.NeedsApp, Run: listLinks,
-		Examples: []string{"paas links -a blog"}}
+		Examples: []string{"paas links remove blog db"}}
 }
 
 // linkEnds chooses the app, and returns the other end of its link.
@@ -200,7 +202,7 @@ func releaseWithout(ctx context.Context, in *command.Invocation, to cluster.AppN
 		return err
 	}
 	if err = in.Watch(ctx, res); err != nil {
-		in.Out.Warnf("the link is kept because %s is not yet running without %s; to remove it anyway: paas unlink "+
+		in.Out.Warnf("the link is kept because %s is not yet running without %s; to remove it anyway: paas links remove "+
 			"%[1]s %[3]s --now", in.App, strings.Join(variables, ", "), to)
 	}
 	return err
@@ -228,7 +230,7 @@ func listLinks(ctx context.Context, in *command.Invocation) error {
 	return in.Print(append([]cluster.Link{}, app.Links...), func(o *display.Output) {
 		if len(app.Links) == 0 {
 			o.Notef("No links.\n")
-			o.Next("paas link " + string(in.App) + " OTHER")
+			o.Next("paas links add " + string(in.App) + " OTHER")
 			return
 		}
 		var rows [][]string

@@ -28,12 +28,12 @@ func ServicesVerb() *command.Verb {
 		About: "A database stores its data in a volume and is backed up automatically. Only linked apps can reach\n" +
 			"it. App commands also work on databases: paas ps db, paas metrics -a db, paas restart -a db, paas\n" +
 			"proxy db 5432.",
-		Examples: []string{"paas databases create postgres db && paas link blog db", "paas databases"},
+		Examples: []string{"paas databases create postgres db && paas links add blog db", "paas databases"},
 		Verbs: withOptionalNames(append([]*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list databases",
-				Needs: command.NeedsServer, Run: listServices, Examples: []string{"paas databases list"}},
+				Needs: command.NeedsServer, Projects: true, Run: listServices, Examples: []string{"paas databases list"}},
 			{Name: "create", Aliases: []string{"new"}, Summary: "create and start a database", Args: "KIND NAME",
-				Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: createService,
+				Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Projects: true, Changes: true, Run: createService,
 				About: "KIND is one of " + strings.Join(services.Kinds(), ", ") + ". The default plan is " +
 					services.DefaultPlan + ".\n\n" + extensionsAbout,
 				Flags: command.WaitFlags(planFlag(), connectionsFlag(), extensionsFlag(),
@@ -61,10 +61,10 @@ func ServicesVerb() *command.Verb {
 			configVerb(), exportServiceVerb(), importServiceVerb(),
 			{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy a database, keeping its volume", Args: "NAME",
 				Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(destroyService),
-				About:    "Unlink all apps first. To confirm, type the database name or pass --confirm.",
-				Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "`NAME`: confirm with the database name instead of a prompt"}},
-				Examples: []string{"paas databases destroy db --confirm db"}},
-		}, serviceAdminVerbs()...))}
+				About:    "Unlink all apps first. To confirm, type the database name or pass --yes.",
+				Flags:    command.DestroyFlags(),
+				Examples: []string{"paas databases destroy db --yes"}},
+		}, append(serviceAdminVerbs(), tableVerbs()...)...))}
 }
 
 // service is a database app with its recipe.
@@ -102,7 +102,7 @@ func onService(run func(context.Context, *command.Invocation, service) error) fu
 }
 
 func createService(ctx context.Context, in *command.Invocation) error {
-	wish := api.CreateService{Kind: in.Arg(0), Version: in.String("version"), Reuse: in.Bool("reuse"),
+	wish := api.CreateService{Kind: in.Arg(0), InProject: in.Project, Version: in.String("version"), Reuse: in.Bool("reuse"),
 		Cache: in.Bool("cache"), Standby: in.Bool("standby"), Sync: in.Bool("sync"),
 		Extensions: in.StringSlice("extensions"), Connections: in.Int("connections"), Disk: hostPath(in, "disk")}
 	if in.Bool("detach") && (wish.Standby || wish.Sync) {
@@ -118,8 +118,10 @@ func makeService(ctx context.Context, in *command.Invocation, wish api.CreateSer
 	if err := wish.Name.Validate(); err != nil {
 		return err
 	}
-	in.Header()
-	in.App = wish.Name
+	if in.Project == "" { // selecting a project has printed it
+		in.Header()
+	}
+	in.App, in.Project = wish.Name, ""
 	d, began := &deploy.Rollout{Invocation: in}, time.Now()
 	leave := func() command.DetachNotice {
 		switch {
@@ -145,7 +147,7 @@ func makeService(ctx context.Context, in *command.Invocation, wish api.CreateSer
 		return in.Report(d.Result, time.Since(began))
 	}
 	in.Out.Done("%s is ready  %s", in.App, in.Out.OutStyle.Dim(format.Elapsed(time.Since(began))))
-	in.Out.Next("paas link APP " + string(in.App))
+	in.Out.Next("paas links add APP " + string(in.App))
 	return nil
 }
 
@@ -154,7 +156,11 @@ func listServices(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	list := slices.DeleteFunc(slices.Clone(infos), func(a api.AppInfo) bool { return a.Service == nil })
+	list, err := in.InProject(ctx, infos)
+	if err != nil {
+		return err
+	}
+	list = slices.DeleteFunc(slices.Clone(list), func(a api.AppInfo) bool { return a.Service == nil })
 	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
 			o.Notef("No databases yet.\n")
@@ -315,7 +321,7 @@ func scaleService(ctx context.Context, in *command.Invocation, s service) error 
 }
 
 func destroyService(ctx context.Context, in *command.Invocation, s service) error {
-	if err := in.ConfirmName(ctx, string(s.Name), "this destroys database "+string(s.Name)+"; its volume is kept"); err != nil {
+	if err := in.ConfirmDestruction(ctx, string(s.Name), "this destroys database "+string(s.Name)+"; its volume is kept"); err != nil {
 		return err
 	}
 	if err := in.Client.DestroyApp(ctx, s.Name, s.Name); err != nil {

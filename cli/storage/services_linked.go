@@ -13,7 +13,7 @@ import (
 // replace, restart or destroy a database always need its name.
 func withOptionalNames(verbs []*command.Verb) []*command.Verb {
 	for _, v := range verbs {
-		if !slices.Contains([]string{"console", "info", "logs", "backup", "backups", "queries"}, v.Name) {
+		if !slices.Contains([]string{"console", "info", "logs", "backup", "backups", "queries", "tables", "locks"}, v.Name) {
 			continue
 		}
 		v.Args, v.Takes.Min = strings.Replace(v.Args, "NAME", "[NAME]", 1), 0

@@ -44,9 +44,9 @@ func VolumesVerb() *command.Verb {
 			{Name: "destroy", Aliases: []string{"delete"}, Summary: "permanently delete a volume and its data",
 				Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: destroyVolume,
 				About: "Only destroy and destroy-orphan delete a volume's data. It survives deployments, destroying the\n" +
-					"app, paas down --purge and removing the node. To confirm, type the volume name or pass --confirm.",
-				Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "`NAME`: confirm with the volume name instead of a prompt"}},
-				Examples: []string{"paas volumes destroy data --confirm data"}},
+					"app, paas down --purge and removing the node. To confirm, type the volume name, or pass -a and --yes.",
+				Flags:    command.DestroyFlags(),
+				Examples: []string{"paas volumes destroy data -a blog --yes"}},
 		}, slices.Concat(volumeDataVerbs(), volumeArchiveVerbs(), volumeRecoveryVerbs())...)}
 }
 
@@ -260,7 +260,7 @@ func destroyVolume(ctx context.Context, in *command.Invocation) error {
 	if v.Location.Directory != "" {
 		effect = fmt.Sprintf("this removes volume %s of app %s, and keeps the files in %s", name, in.App, v.Location.Directory)
 	}
-	if err := in.ConfirmName(ctx, string(name), effect); err != nil {
+	if err := in.ConfirmDestruction(ctx, string(name), effect); err != nil {
 		return err
 	}
 	if err := in.Client.DestroyVolume(ctx, in.App, name, name); err != nil {

@@ -30,14 +30,14 @@ func volumeRecoveryVerbs() []*command.Verb {
 			Examples: []string{"paas volumes adopt vol-12 -a blog", "paas volumes adopt vol-12 uploads -a blog"}},
 		{Name: "destroy-orphan", Summary: "delete an orphaned volume and its data", Args: "ID", Takes: command.One,
 			Needs: command.NeedsServer, Changes: true, Run: destroyOrphan,
-			Flags:    []cli.Flag{node(), &cli.StringFlag{Name: "confirm", Usage: "`ID`: confirm with the volume ID instead of a prompt"}},
-			Examples: []string{"paas volumes destroy-orphan vol-12 --confirm vol-12"}},
+			Flags:    command.DestroyFlags(node()),
+			Examples: []string{"paas volumes destroy-orphan vol-12 --yes"}},
 		{Name: "accept-loss", Summary: "replace a lost volume with an empty one", Args: "NAME", Takes: command.One,
 			Needs: command.NeedsApp, Changes: true, Run: acceptVolumeLoss,
 			About: "A replica does not start while the data of its volume is missing. This command lets it start\n" +
 				"empty. It deletes nothing: if the data returns, it is listed by paas volumes orphans.\nNAME may also be the volume's ID.",
-			Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "`NAME`: confirm with the volume name instead of a prompt"}},
-			Examples: []string{"paas volumes accept-loss data --confirm data"}},
+			Flags:    command.DestroyFlags(),
+			Examples: []string{"paas volumes accept-loss data -a blog --yes"}},
 	}
 }
 
@@ -100,7 +100,7 @@ func destroyOrphan(ctx context.Context, in *command.Invocation) error {
 	if err := id.Validate(); err != nil && !id.Foreign() {
 		return err
 	}
-	if err := in.ConfirmName(ctx, string(id),
+	if err := in.ConfirmDestruction(ctx, string(id),
 		"this permanently deletes orphaned volume "+string(id)+" and its data"); err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func destroyOrphan(ctx context.Context, in *command.Invocation) error {
 
 func acceptVolumeLoss(ctx context.Context, in *command.Invocation) error {
 	name := cluster.VolumeName(in.Arg(0))
-	if err := in.ConfirmName(ctx, string(name),
+	if err := in.ConfirmDestruction(ctx, string(name),
 		fmt.Sprintf("this replaces volume %s of app %s with an empty one", name, in.App)); err != nil {
 		return err
 	}

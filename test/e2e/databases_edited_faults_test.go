@@ -40,7 +40,7 @@ func (h *host) checkEditedURLs() {
 	if strings.Contains(out, "QUEUE") {
 		h.t.Errorf("the table has changed:\n%s", out)
 	}
-	h.fails("paas link client db --databases a,b", "link", "db", "client", "--databases", "a,b")
+	h.fails("paas links add client db --databases a,b", "link", "db", "client", "--databases", "a,b")
 }
 
 // TestFaultRestoreWithoutZones runs MariaDB's restore script in a container that has no time zones.

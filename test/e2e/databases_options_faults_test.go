@@ -331,7 +331,7 @@ func TestFaultDatabasesOfAReleasedVersion(t *testing.T) {
 		h.must(h.home, "link", app, kind, "--databases", "queue")
 		h.checkSQLFeatures(kind, kind, "25")
 		if kind == "postgres" {
-			h.fails("paas unlink on-postgres postgres", "rollback", "--yes", "-a", kind)
+			h.fails("paas links remove on-postgres postgres", "rollback", "--yes", "-a", kind)
 		}
 		h.equal("the row", sql(kind, "select n from t"), "7")
 		h.must(h.home, "databases", "backup", kind, "--verify")

@@ -70,7 +70,7 @@ func TestFaultImagesAreUploaded(t *testing.T) {
 	h.fails("paas import data", "apply", "-f", "shop/compose.yaml", "--yes")
 	t.Log(h.mustShell("cp one.tgz shop/images/web.tar; paas apply -f shop/compose.yaml --yes"))
 	h.serves("https://shop-web.localhost/", image)
-	contains(t, "the plan without the file", h.mustShell("rm shop/images/web.tar; paas plan -f shop/compose.yaml"), "keeps its image")
+	contains(t, "the plan without the file", h.mustShell("rm shop/images/web.tar; paas apply --dry-run -f shop/compose.yaml"), "keeps its image")
 }
 
 // TestFaultVolumeFiles moves files into and out of a volume, with the CLI and in the dashboard.

@@ -159,8 +159,8 @@ func (j *projectJourney) connect() {
 	j.click("//main", "Private repository")
 	j.enter("token", j.team.Token)
 	j.enter("env", "GREETING=hello")
-	j.click("//main", "Connect as a project")
-	j.click("//main", "View project")
+	j.click("//main", "Detect settings")
+	j.click("//main", "Deploy all services")
 	j.click(`//*[@id="rail"]`, "Source")
 	j.sees("commit-"+first[:7], "deployed")
 	j.open("", "Overview")
@@ -168,7 +168,7 @@ func (j *projectJourney) connect() {
 		j.sees("node-app-store-"+service, "healthy")
 	}
 	j.sees("graph", "store-web.localhost")
-	j.sees("graph", "in use · volume")
+	j.sees("graph", "· in use")
 	j.responds("store-web", "web 1 hello")
 }
 

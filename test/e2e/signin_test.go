@@ -41,7 +41,7 @@ func TestSignInProtectsAnApp(t *testing.T) {
 	open(strings.TrimSpace(h.must(h.home, "users", "invite", "ann", "--role", "visitor")), "Choose a password")
 	b.fill("new", annsPassword)
 	b.choose("Save")
-	b.shows("Password saved", 10*time.Second)
+	b.shows("version", 10*time.Second) // the only site that she may open
 	open(dashboard, "You are signed in")
 
 	signOut()

@@ -45,7 +45,7 @@ async function change(name, args) {
 const { tools } = await client.listTools();
 console.log(`${tools.length} tools in ${JSON.stringify(tools).length} bytes`);
 await assert.rejects(client.callTool({ name: "destroy" }), { code: ErrorCode.InvalidParams });
-await assert.rejects(client.callTool({ name: "scale", arguments: { replicas: "two" } }), { code: ErrorCode.InvalidParams });
+assert.ok((await client.callTool({ name: "scale", arguments: { replicas: "two" } })).isError);
 assert.match((await call("help")).paragraphs[0], /Operating this app/);
 assert.match((await call("help", { topic: "rollout.crashed" })).paragraphs.join(), /rollout\.crashed/);
 

@@ -1,0 +1,62 @@
+package mcp
+
+import (
+	"context"
+	"slices"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/services"
+)
+
+type createArguments struct {
+	inApp
+	Database string `json:"database,omitempty" jsonschema:"postgres, mysql, mariadb, mongodb or valkey"`
+}
+
+// create skips what exists already, so that an agent can repeat it.
+func (s *server) create(ctx context.Context, in createArguments) (any, error) {
+	name, err := s.appOf(in.inApp)
+	if err != nil {
+		return nil, err
+	}
+	var recipe *services.Recipe
+	if in.Database != "" {
+		if recipe, err = services.Find(in.Database); err != nil {
+			return nil, err
+		}
+	}
+	return s.perform(ctx, []cluster.AppName{name}, func(ctx context.Context, op *operation) error {
+		app, err := s.client.App(ctx, name)
+		if cluster.KindOf(err) == cluster.KindNotFound {
+			app, err = s.client.CreateApp(ctx, api.CreateApp{Name: name})
+		}
+		if err != nil {
+			return err
+		}
+		next := "call deploy"
+		if recipe != nil {
+			next, err = "the variable "+recipe.Variable+" has the URL of the database; "+next, s.addDatabase(ctx, app, recipe.Kind)
+		}
+		if err == nil {
+			op.update(func(o *outcome) { o.URL, o.Next = app.URL, next })
+		}
+		return err
+	})
+}
+
+// addDatabase creates a database for an app, unless that is linked to one of the kind.
+func (s *server) addDatabase(ctx context.Context, app *api.AppInfo, kind string) error {
+	all, err := s.client.Apps(ctx)
+	if err != nil || slices.ContainsFunc(all, func(o api.AppInfo) bool {
+		_, linked := app.LinkTo(o.Name)
+		return linked && o.Service != nil && o.Service.Kind == kind
+	}) {
+		return err
+	}
+	taken := func(name cluster.AppName) bool {
+		return slices.ContainsFunc(all, func(o api.AppInfo) bool { return o.Name == name })
+	}
+	_, err = s.client.CreateService(ctx, api.CreateService{Name: services.NameFor(app.Name, kind, taken), Kind: kind, For: app.Name}, nil)
+	return err
+}
