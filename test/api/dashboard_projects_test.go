@@ -126,6 +126,10 @@ func TestAWorkerWithAPortIsAPrivateService(t *testing.T) {
 	repo := forgetest.New(t, cluster.ForgeGitHub).Project("team/search")
 	repo.Commit("main", forgetest.Files{"Procfile": "worker: ok\n"})
 	u.Submit("/new/git", "search is live", "url", repo.URL, "token", forgetest.Token, "command", "", "worker", "yes", "port", "9200")
+	page, err := servertest.ReadPage(u.Web, "https://"+u.Server.Addr().String()+"/apps/search", "")
+	if servertest.WantText(t, page, "private, at search.internal"); err != nil || strings.Contains(page, "requests per second") {
+		t.Errorf("its page speaks of requests, or is missing: %v", err)
+	}
 	u.CreateApp("blog")
 	u.Change(u.Client.Link(t.Context(), "blog", api.CreateLink{To: "search"}))
 	u.WantConfig("blog", "SEARCH_URL=http://search.internal")

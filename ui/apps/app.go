@@ -52,7 +52,11 @@ func showApp(ctx context.Context, v *web.Visit) (*web.View, error) {
 	g.Go(func() (err error) { f.rollouts, err = v.API.Deployments(ctx, a.Name); return err })
 	g.Go(func() (err error) { f.usage, err = v.API.Usage(ctx, a.Name); return web.IgnoreMetricsError(err) })
 	g.Go(func() error {
-		f.charts = v.Charts(ctx, a.Name, metricsOf(a)[:3], times, v.AppPath("/metrics"))
+		shown := metricsOf(a)[:3]
+		if a.Private() { // the router sends it no requests
+			shown = appMetrics[3:]
+		}
+		f.charts = v.Charts(ctx, a.Name, shown, times, v.AppPath("/metrics"))
 		return nil
 	})
 	if a.Service != nil {
@@ -158,6 +162,9 @@ func appPageOf(f *appFacts, now time.Time) *appPage {
 	}
 	p.Line = fmt.Sprintf("%s. Serving %s requests per second.", humanize.Capital(health.CellsOf(a.Healthy, a.Wanted, j.Condition).Label),
 		humanize.Rate(f.charts[0].Last))
+	if a.Private() {
+		p.Line = humanize.Capital(health.CellsOf(a.Healthy, a.Wanted, j.Condition).Label) + "."
+	}
 	if a.Service != nil {
 		p.Line = humanize.Capital(health.CellsOf(a.Healthy, a.Wanted, j.Condition).Label) + ". It has no standby."
 	}

@@ -20,7 +20,8 @@ type metricsPage struct {
 	Charts []chart.Chart
 }
 
-// appMetrics are the charts of an app. Its main page has the first three. Without requests there are no errors.
+// appMetrics are the charts of an app. Its main page has the first three, and that of a private one the rest. Without requests
+// there are no errors.
 var appMetrics = []chart.Metric{
 	{Title: "Requests", Unit: "/s", Class: "area", Query: `sum(rate(paas_router_requests_total[WINDOW]))`},
 	{Title: "Response time, p95", Unit: " ms", Class: "hot",

@@ -217,7 +217,7 @@ func copiedText(st *cluster.State, target *cluster.Volume, c cluster.VolumeCopy,
 		return movedText(st, target)
 	}
 	if c.Kind == cluster.CopyEmpty {
-		return fmt.Sprintf("database %s is empty; its old data is kept, and paas databases restore %[1]s --in-place --from %s brings it back",
+		return fmt.Sprintf("database %s is empty; its old data is kept, and a restore in place from volume %s brings it back",
 			target.App, target.Name)
 	}
 	var when string
@@ -231,7 +231,7 @@ func copiedText(st *cluster.State, target *cluster.Volume, c cluster.VolumeCopy,
 	if app, err := st.App(target.App); err == nil && app.Service != nil {
 		restored = "database " + string(app.Name)
 	}
-	return fmt.Sprintf("%s is restored%s; its old data is kept, and --in-place --from %s brings it back", restored, when, target.Name)
+	return fmt.Sprintf("%s is restored%s; its old data is kept, and a restore in place from volume %s brings it back", restored, when, target.Name)
 }
 
 // AwaitCopyable waits until the nodes of the copy into v are connected, and returns its backup if it has one. After a

@@ -71,7 +71,7 @@ func reportCopy(a *control.Attempt, copied cluster.CopyResult) *api.DeployResult
 	in, volume := a.Step.Copy, a.Step.Volume
 	text := fmt.Sprintf("volume %s contains a copy of %s", copied.Volume, volume)
 	if in.InPlace {
-		text = fmt.Sprintf("volume %s is restored; its old data is kept, and --in-place --from %s brings it back", volume, copied.Volume)
+		text = fmt.Sprintf("volume %s is restored; its old data is kept, and a restore in place from volume %s brings it back", volume, copied.Volume)
 	} else if in.Action == api.CopyMove {
 		text = fmt.Sprintf("volume %s is moved; its old data is kept in volume %s", volume, copied.Volume)
 	}
