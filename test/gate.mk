@@ -17,4 +17,4 @@ gate-tests:
 	MAKEFLAGS=--no-print-directory $(MAKE) -j1 docker-test e2e SKIP='$(NIGHTLY_E2E)'
 
 # NIGHTLY_E2E are the end-to-end tests that only "make nightly" runs. Other tests of the gate cover their logic.
-NIGHTLY_E2E = TestHostileBuilds|TestABackupBringsAppsBack|TestMCPClientRepairsADeployment|TestReleaseThatCrashesLaterIsRolledBack|TestLogsOfAFlood|TestHungReplica|TestFailingCanaryIsRolledBack|TestGoGitPushes|TestClusterDocument|TestGitLFSPushes|TestAPatchPolicyUpdates|TestARehearsalReachesOnlyItsCopy|TestAProjectOfExistingApps|TestAppsThatWereNotWrittenForPaas
+NIGHTLY_E2E = TestHostileBuilds|TestABackupBringsAppsBack|TestMCPClientRepairsADeployment|TestReleaseThatCrashesLaterIsRolledBack|TestLogsOfAFlood|TestHungReplica|TestFailingCanaryIsRolledBack|TestGoGitPushes|TestClusterDocument|TestGitLFSPushes|TestAPatchPolicyUpdates|TestARehearsalReachesOnlyItsCopy|TestAProjectOfExistingApps|TestAppsThatWereNotWrittenForPaas|TestAPastedProjectIsEdited|TestACatalogsTemplateReaches|TestTestStepPromotion
