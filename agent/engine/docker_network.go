@@ -90,10 +90,14 @@ func (d *Docker) removeNetwork(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := d.client().NetworkRemove(ctx, n.ID); err != nil && !cerrdefs.IsNotFound(err) {
+	switch err := d.client().NetworkRemove(ctx, n.ID); {
+	case err == nil || cerrdefs.IsNotFound(err):
+		return nil
+	case cerrdefs.IsPermissionDenied(err) && len(n.Containers) == 0: // the engine has miscounted the network's endpoints
+		return fmt.Errorf("remove network %s: %w; no container uses it, so restart Docker and try again", n.Name, d.engineError(err))
+	default:
 		return fmt.Errorf("remove network %s: %w", n.Name, d.engineError(err))
 	}
-	return nil
 }
 
 // hostAddress returns the address of docker.HostName in a new container. If Docker has no default bridge, it is the
