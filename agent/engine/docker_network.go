@@ -81,7 +81,16 @@ func (d *Docker) createNetwork(ctx context.Context, name string) error {
 	return nil
 }
 
-// removeNetwork removes the cluster's network, if it exists.
+// StuckNetworkError reports a network without containers that Docker does not remove, because it has miscounted its
+// endpoints (moby/moby#42119). Docker counts them again when it restarts. The network still works.
+type StuckNetworkError struct{ Name string }
+
+func (e *StuckNetworkError) Error() string {
+	return fmt.Sprintf("Docker refuses to remove the unused network %s; to remove it, restart Docker and run: docker network rm %[1]s", e.Name)
+}
+
+// removeNetwork removes the cluster's network, if it exists. It returns a *StuckNetworkError if Docker refuses that without
+// a reason.
 func (d *Docker) removeNetwork(ctx context.Context) error {
 	n, err := d.inspectNetwork(ctx)
 	if cerrdefs.IsNotFound(err) {
@@ -93,8 +102,8 @@ func (d *Docker) removeNetwork(ctx context.Context) error {
 	switch err := d.client().NetworkRemove(ctx, n.ID); {
 	case err == nil || cerrdefs.IsNotFound(err):
 		return nil
-	case cerrdefs.IsPermissionDenied(err) && len(n.Containers) == 0: // the engine has miscounted the network's endpoints
-		return fmt.Errorf("remove network %s: %w; no container uses it, so restart Docker and try again", n.Name, d.engineError(err))
+	case cerrdefs.IsPermissionDenied(err) && len(n.Containers) == 0:
+		return &StuckNetworkError{n.Name}
 	default:
 		return fmt.Errorf("remove network %s: %w", n.Name, d.engineError(err))
 	}

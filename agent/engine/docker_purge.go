@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,7 +32,7 @@ func VolumeNames(ctx context.Context, id cluster.ClusterID) ([]string, error) {
 }
 
 // Purge removes a cluster's containers, keeper, network and firewall table from this host. Named volumes stay. It continues
-// after errors and returns all of them.
+// after errors and returns all of them. The error is a *StuckNetworkError only if all the rest is gone.
 func Purge(ctx context.Context, id cluster.ClusterID) error {
 	d, err := NewDocker(id)
 	if err != nil {
@@ -43,8 +44,12 @@ func Purge(ctx context.Context, id cluster.ClusterID) error {
 		return fmt.Errorf("purge: list containers: %w", err)
 	}
 	removeForwardPasses(ctx, id)
-	return errors.Join(removeAll(ctx, d, all), d.offers.UnpinAll(),
-		d.removeKeeper(ctx, id), d.RemoveProbe(ctx), d.removeNetwork(ctx), releaseForwarding(id), removeFirewall(id))
+	err = errors.Join(removeAll(ctx, d, all), d.offers.UnpinAll(), d.removeKeeper(ctx, id), d.RemoveProbe(ctx))
+	networkErr := d.removeNetwork(ctx)
+	if err = errors.Join(err, releaseForwarding(id), removeFirewall(id)); err == nil || errors.As(networkErr, new(*StuckNetworkError)) {
+		return cmp.Or(err, networkErr)
+	}
+	return errors.Join(err, networkErr)
 }
 
 // maxParallelRemovals limits concurrent container removals. Sequential removal takes minutes on a host with many apps.

@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"paas/agent"
+	"paas/agent/engine"
 	"paas/agent/offers"
 	"paas/builder"
 	"paas/cli/command"
@@ -172,7 +173,7 @@ func wipeEngine(ctx context.Context, in *command.Invocation, dir string, id clus
 		return err
 	}
 	defer claim.Release()
-	if err := claim.Purge(ctx); err != nil {
+	if err := removeContainers(ctx, in, claim); err != nil {
 		return err
 	}
 	offered, _ := offers.Read(dir) // it is only for this note
@@ -187,6 +188,16 @@ func wipeEngine(ctx context.Context, in *command.Invocation, dir string, id clus
 		in.Out.Notef("Docker's build cache is kept, and can contain sources and secrets; to delete it: docker builder prune --all\n")
 	}
 	return builder.Purge(ctx, id, cmp.Or(registryAddress(dir), registryAddress(workerDir(dir))))
+}
+
+// removeContainers purges a claim. An unused network that remains does no harm, so it is only a warning.
+func removeContainers(ctx context.Context, in *command.Invocation, claim *agent.Claim) error {
+	err := claim.Purge(ctx)
+	if errors.As(err, new(*engine.StuckNetworkError)) {
+		in.Out.Warnf("%s", err)
+		return nil
+	}
+	return err
 }
 
 // workerDir holds the builder of an agent.

@@ -278,7 +278,7 @@ func stopContainers(in *command.Invocation, dir string, r *command.UpRecord) err
 	}
 	if claim != nil {
 		defer claim.Release()
-		if err := claim.Purge(ctx); err != nil {
+		if err := removeContainers(ctx, in, claim); err != nil {
 			return fmt.Errorf("stop containers: %w", err)
 		}
 	}
