@@ -145,7 +145,7 @@ func (s TaskStep) Describe() (info StepInfo, route rest.Route, err error) {
 			info.Action = "in-place"
 		}
 	}
-	inProject := s.Database != nil && s.Database.InProject != ""
+	inProject := s.Database != nil && s.Database.InProject != "" && s.Database.From == "" // a restore needs a role in the cluster
 	if is(inProject, "database", createProjectServiceRoute.Spec) || is(s.Database != nil, "database", createServiceRoute.Spec) {
 		if info.App, info.Name = s.Database.Name, string(s.Database.From); info.Name != "" {
 			info.Action = CopyRestore

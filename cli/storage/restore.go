@@ -37,6 +37,8 @@ func restoreWith(toNew, inPlace func(context.Context, *command.Invocation) error
 			return toNew(ctx, in)
 		case in.IsSet("plan"):
 			return refused.Because("a restore in place keeps the plan")
+		case in.Project != "":
+			return refused.Because("a database stays in its project when it is restored in place").WithHint("omit --project")
 		}
 		return inPlace(ctx, in)
 	}

@@ -39,9 +39,10 @@ func serviceAdminVerbs() []*command.Verb {
 			Examples: []string{"paas databases backups db"}},
 		{Name: "restore", Aliases: []string{"clone"},
 			Summary: "restore to a point in time, in place or to a new database", Args: "NAME [NEW]",
-			Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsServer, Changes: true,
+			Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsServer, Projects: true, Changes: true,
 			Run: restoreWith(restoreService, onService(restoreServiceInPlace)), Flags: restoreFlags(planFlag()),
-			About: "A restore to NEW does not modify NAME, and works even if NAME is down or destroyed.\n\n" + inPlaceAbout,
+			About: "A restore to NEW does not modify NAME, and works even if NAME is down or destroyed.\n" +
+				"With --project, NEW is created in that project.\n\n" + inPlaceAbout,
 			Examples: []string{"paas databases restore db --in-place --to 2h", "paas databases restore db db2 --to '2026-12-01 14:30'",
 				"paas databases clone db staging-db"}},
 		{Name: "standby", Summary: "add or remove a standby for high availability", Args: "NAME on|off",
@@ -89,7 +90,7 @@ func listServiceBackups(ctx context.Context, in *command.Invocation) error {
 }
 
 func restoreService(ctx context.Context, in *command.Invocation) (err error) {
-	wish := api.CreateService{From: cluster.AppName(in.Arg(0))}
+	wish := api.CreateService{From: cluster.AppName(in.Arg(0)), InProject: in.Project}
 	wish.To, err = restoreMoment(in)
 	if err := cmp.Or(err, wish.From.Validate()); err != nil {
 		return err

@@ -45,6 +45,16 @@ func TestADeveloperOfAProjectAddsServicesToIt(t *testing.T) {
 		}
 	}
 
+	h.Must(servertest.ErrorOf(h.Client.BackUp(t.Context(), "shop-valkey", "valkey-8", api.BackUp{Action: api.BackUpNow}, nil)))
+	if _, err := dev.CreateService(t.Context(), api.CreateService{Name: "shop-copy", From: "shop-valkey", InProject: "shop"}, nil); cluster.KindOf(err) != cluster.KindForbidden {
+		t.Errorf("a restore without a role in the cluster: %v", err)
+	}
+	owner.Submit("/apps/shop-valkey/backups/valkey-8/restore", "shop-copy", "database", "yes", "name", "shop-copy", "project", "shop")
+	if h.Server.Store.State().Members("shop")["copy"] == nil {
+		t.Error("the restored database is not in the project")
+	}
+	h.Must(h.Client.DestroyApp(t.Context(), "shop-copy", "shop-copy"))
+
 	h.Change(h.Client.ScaleService(t.Context(), "shop-web-db", api.ScaleService{Plan: "tiny"})) // the clone needs room
 	owner.Settle("shop-web-db")
 	h.CloneProject(api.CloneProject{From: "shop", Environment: "staging"})

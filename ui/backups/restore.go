@@ -16,7 +16,8 @@ func restore(_ context.Context, v *web.Visit) (api.TaskStep, error) {
 	f := v.Form()
 	name, to := f.Text("name"), f.Time("to", "Time")
 	if f.Checked("database") {
-		return api.TaskStep{Database: &api.CreateService{Name: cluster.AppName(name), From: v.AppName(), To: to}}, f.Err()
+		in := api.CreateService{Name: cluster.AppName(name), From: v.AppName(), To: to, InProject: cluster.ProjectName(f.Text("project"))}
+		return api.TaskStep{Database: &in}, f.Err()
 	}
 	return api.TaskStep{Volume: volumeInPath(v), Copy: &api.CopyVolume{Action: api.CopyRestore, Name: cluster.VolumeName(name), To: to}}, f.Err()
 }

@@ -38,9 +38,9 @@ func (s *Manager) CreateService(ctx context.Context, in api.CreateService, send 
 
 // checkCreation refuses a request before it can learn anything about nodes or backups.
 func (s *Manager) checkCreation(ctx context.Context, in api.CreateService) error {
-	if in.From != "" && (in.InProject != "" || in.For != "") {
-		return cluster.Invalid("service", "nothing was restored").Because("a restored database cannot get a project or a link at once").
-			WithHint("add them when it runs")
+	if in.From != "" && in.For != "" {
+		return cluster.Invalid("service", "nothing was restored").Because("a restored database cannot be linked at once").
+			WithHint("link it when it runs")
 	}
 	if in.For != "" {
 		if err := cmp.Or(in.For.Validate(), rest.ActorFrom(ctx).Need(cluster.RoleDeveloper, in.For)); err != nil {
