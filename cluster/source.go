@@ -94,6 +94,8 @@ type SourceCommit struct {
 	Commit string      `json:"commit"`
 	State  CommitState `json:"state"`
 	Reason string      `json:"reason,omitempty"`
+	// Info is set for the commit of a project, once it has been fetched.
+	Info *CommitInfo `json:"info,omitempty"`
 	// At is when the commit reached its state.
 	At time.Time `json:"at"`
 	// Attempts counts the deploys that were started. One that is interrupted is repeated.

@@ -162,8 +162,10 @@ var levelRules = []levelRule{
 		return slices.ContainsFunc(c.Renewed, func(v RenewedValue) bool { return v.Release != 0 || v.New.Links != nil })
 	}),
 	needs(cluster.LevelOrigins, func(c UnlinkApp) bool { return len(c.Keep)+len(c.Shared) > 0 }),
+	needs(cluster.LevelProjectServices, func(c BeginCopy) bool { return c.Service != nil && c.Service.AdoptedBy != "" }),
 	needs(cluster.LevelProjectServices, func(c CreateService) bool { return c.AdoptedBy != "" }),
 	needs(cluster.LevelProjectServices, func(c UpdateApp) bool { return c.Build != nil && c.Build.Worker }),
+	needs(cluster.LevelStoredFacts, func(c RecordSource) bool { return c.Last != nil && c.Last.Info != nil }),
 	needs(cluster.LevelProjectTitles, func(c UpdateProject) bool { return c.Title != nil }),
 	needs(cluster.LevelSizes, func(c AdjustProcess) bool { return c.Settings.NeedsLevelSizes() }),
 	needs(cluster.LevelSizes, func(c ApplyPlan) bool {

@@ -25,6 +25,7 @@ var addedSinceFormat4 = map[string]string{
 
 	"cluster.BuildSettings.worker":     "its command needs level 6",
 	"cluster.ImageUpdate.requested_by": "its command needs level 6",
+	"cluster.SourceCommit.info":        "its command needs level 6",
 	"cluster.Project.title":            "its command needs level 6",
 	"command.UpdateProject.Title":      "its command needs level 6",
 	"cluster.Build.waited_ns":          "Downgrade removes it",

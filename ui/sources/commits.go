@@ -28,6 +28,8 @@ type commitRow struct {
 	Reason   string
 	At       time.Time
 	Releases []cluster.Release
+	// FailedBuilds has the last build of each app, if that has failed.
+	FailedBuilds []cluster.Build
 }
 
 // Condition returns the condition of the commit's state.
@@ -42,11 +44,13 @@ func loadCommits(ctx context.Context, v *web.Visit, p *api.ProjectInfo, last *cl
 		events = page.Items
 		return err
 	})
-	releases := make([][]cluster.Release, len(p.Apps))
+	releases, builds := make([][]cluster.Release, len(p.Apps)), make([][]cluster.Build, len(p.Apps))
 	for i, a := range p.Apps {
 		if a.Service == nil && !a.Project.Adopted {
 			g.Go(func() (err error) {
-				releases[i], err = v.API.Releases(ctx, a.Name, 3*commitsShown)
+				if releases[i], err = v.API.Releases(ctx, a.Name, 3*commitsShown); err == nil {
+					builds[i], err = v.API.Builds(ctx, a.Name)
+				}
 				return web.IgnoreNotFound(err) // it was destroyed just now
 			})
 		}
@@ -54,7 +58,22 @@ func loadCommits(ctx context.Context, v *web.Visit, p *api.ProjectInfo, last *cl
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	return commitsOf(p.Name, last, slices.Concat(releases...), events), nil
+	rows := commitsOf(p.Name, last, slices.Concat(releases...), events)
+	for i := range rows {
+		rows[i].FailedBuilds = failedBuilds(rows[i].Commit, builds)
+	}
+	return rows, nil
+}
+
+// failedBuilds returns each app's last build of a commit, if that has failed. byApp has the newest builds first.
+func failedBuilds(commit string, byApp [][]cluster.Build) (failed []cluster.Build) {
+	for _, builds := range byApp {
+		i := slices.IndexFunc(builds, func(b cluster.Build) bool { return strings.HasPrefix(b.Commit, commit) })
+		if i >= 0 && builds[i].State == cluster.BuildFailed {
+			failed = append(failed, builds[i])
+		}
+	}
+	return failed
 }
 
 // commitsOf returns the recent commits, the newest first. last may be nil.
@@ -95,7 +114,7 @@ func commitsOf(project cluster.ProjectName, last *cluster.SourceCommit, releases
 	slices.SortStableFunc(rows, func(a, b commitRow) int { return b.At.Compare(a.At) })
 	if last != nil {
 		newest := *record(last.Commit, last.State, last.Reason, last.At)
-		newest.State, newest.Reason = last.State, last.Reason
+		newest.State, newest.Reason, newest.Info = last.State, last.Reason, cmp.Or(last.Info, newest.Info)
 		rows = slices.Insert(slices.DeleteFunc(rows, func(r commitRow) bool { return r.Commit == newest.Commit }), 0, newest)
 	}
 	return rows[:min(len(rows), commitsShown)]

@@ -29,3 +29,14 @@ func TestRecentCommitsComeFromReleasesAndEvents(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestACommitLinksToTheBuildsThatStillFail(t *testing.T) {
+	got := failedBuilds("aaaaaaa", [][]cluster.Build{
+		{{ID: "b4", Commit: "bbbbbbb1", State: cluster.BuildSucceeded}, {ID: "b1", Commit: "aaaaaaa1", State: cluster.BuildFailed}},
+		{{ID: "b3", Commit: "aaaaaaa1", State: cluster.BuildSucceeded}, {ID: "b2", Commit: "aaaaaaa1", State: cluster.BuildFailed}},
+		nil,
+	})
+	if len(got) != 1 || got[0].ID != "b1" {
+		t.Errorf("got %+v, want b1", got)
+	}
+}

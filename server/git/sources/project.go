@@ -25,6 +25,10 @@ func (f *follower) handleForProject(ctx context.Context, o *owner, remote *Remot
 		c.Attempts++
 		return f.fail(ctx, c, err)
 	}
+	tree := remote.Tree(ctx, c.Commit)
+	if f.Store.State().Supports(cluster.LevelStoredFacts) {
+		c.Info = tree.CommitInfo
+	}
 	if ready, err := f.ready(ctx, o, remote, c); !ready {
 		return err
 	}
@@ -33,7 +37,7 @@ func (f *follower) handleForProject(ctx context.Context, o *owner, remote *Remot
 		return err
 	}
 	f.tracker.update(func(a *api.SourceActivity) { a.Error = nil }) // it would raise an alert during a long build
-	applied, err := f.config.Projects.ApplyCommit(ctx, o.Project, remote.Tree(ctx, c.Commit))
+	applied, err := f.config.Projects.ApplyCommit(ctx, o.Project, tree)
 	switch {
 	case err != nil && (applied == nil || ctx.Err() != nil || retries(c, err)):
 		return f.fail(ctx, c, err)
