@@ -213,6 +213,9 @@ func (s Settings) Commands() []string {
 func (d Detection) Headline() string {
 	switch d.Method {
 	case MethodDockerfile:
+		if d.Reason == d.Dockerfile {
+			return "Building with " + d.Dockerfile
+		}
 		return fmt.Sprintf("Building with %s (%s)", d.Dockerfile, d.Reason)
 	case MethodImage:
 		return fmt.Sprintf("Using a prebuilt image (%s)", d.Reason)

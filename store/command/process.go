@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"paas/cluster"
 	"paas/cluster/format"
@@ -248,7 +249,7 @@ func (c AdjustProcess) apply(d *cluster.Draft) (Outcome, error) {
 	if reflect.DeepEqual(next.Processes[c.Type], current.Processes[c.Type]) {
 		return Outcome{}, errUnchanged
 	}
-	next.RollbackOf, next.Description = 0, "Set "+c.describe()
+	next.RollbackOf, next.Description = 0, "Set "+c.describe(d.State())
 	c.record(d)
 	return startRelease(c.By, d, next, nil, nil)
 }
@@ -270,17 +271,35 @@ func (c AdjustProcess) beforeFirstRelease(d *cluster.Draft, app cluster.App) (Ou
 }
 
 func (c AdjustProcess) record(d *cluster.Draft) {
-	c.event(d, cluster.Event{Action: "process.adjusted", App: c.App, Target: string(c.Type), Text: "set " + c.describe()})
+	c.event(d, cluster.Event{Action: "process.adjusted", App: c.App, Target: string(c.Type), Text: "set " + c.describe(d.State())})
 }
 
 // describe returns the change, as in "web memory 1024M, cpu 0.5".
-func (c AdjustProcess) describe() string {
+func (c AdjustProcess) describe(st *cluster.State) string {
 	parts := c.Settings.DescribeSizes()
 	if n := c.Settings.Port; n != 0 {
 		parts = append(parts, fmt.Sprintf("port %d", n))
 	}
 	if check := c.Settings.Check; check != nil {
-		parts = append(parts, fmt.Sprintf("health check %.120s", check))
+		text := check.String()
+		if st.Supports(cluster.LevelStoredFacts) {
+			text = describeCheck(*check)
+		}
+		parts = append(parts, fmt.Sprintf("health check %.120s", text))
 	}
 	return string(c.Type) + " " + strings.Join(parts, ", ")
+}
+
+// describeCheck returns the settings of c that differ from the defaults, as in "http /up, start-up time 2m".
+func describeCheck(c cluster.Check) string {
+	text := strings.TrimSpace(c.Kind.String() + " " + c.Path)
+	for i, d := range []time.Duration{c.Boot, c.Interval, c.Timeout} {
+		if d != 0 {
+			text += ", " + []string{"start-up time", "interval", "timeout"}[i] + " " + format.Duration(d)
+		}
+	}
+	if c.Failures != 0 {
+		text += ", unhealthy after " + format.Count(c.Failures, "failure")
+	}
+	return text
 }

@@ -18,7 +18,7 @@ type Fix struct {
 
 // change applies f, which may be nil, to next. Before the first success, it also applies the settings that were made since
 // the failure.
-func (f *Fix) change(app *cluster.App, next *cluster.Release) error {
+func (f *Fix) change(st *cluster.State, app *cluster.App, next *cluster.Release) error {
 	next.Processes = cluster.CloneConfig(next.Processes)
 	for t, m := range app.Manual { // each type once: order does not matter
 		if p, exists := next.Processes[t]; exists && app.Current == 0 && (p.Port != 0 || m.Check == nil) {
@@ -33,7 +33,7 @@ func (f *Fix) change(app *cluster.App, next *cluster.Release) error {
 			return err
 		}
 		next.Processes[f.Type] = next.Adjusted(f.Type, f.Settings)
-		next.Description += " with " + AdjustProcess{Type: f.Type, Settings: f.Settings}.describe()
+		next.Description += " with " + AdjustProcess{Type: f.Type, Settings: f.Settings}.describe(st)
 	}
 	if len(f.Set)+len(f.Unset) > 0 {
 		failed := *app

@@ -122,7 +122,7 @@ func (c Rollback) Next(s *cluster.State) (*cluster.Release, error) {
 		}
 	}
 	if c.Again && level >= cluster.LevelBuildSettings {
-		if err := c.Fix.change(app, &next); err != nil {
+		if err := c.Fix.change(s, app, &next); err != nil {
 			return nil, err
 		}
 	}

@@ -39,8 +39,11 @@ func (c CreateUser) apply(d *cluster.Draft) (Outcome, error) {
 		u.Rights = u.With(app, given.Apps[app])
 	}
 	d.PutUser(u)
-	c.event(d, cluster.Event{Action: "user.created", Target: string(u.Name),
-		Text: "user " + string(u.Name) + " created: " + u.Rights.String(), After: u.Rights.String()})
+	text := "user " + string(u.Name) + " created"
+	if u.Role != cluster.RoleNone || len(u.Apps) > 0 || !d.State().Supports(cluster.LevelStoredFacts) {
+		text += ": " + u.Rights.String()
+	}
+	c.event(d, cluster.Event{Action: "user.created", Target: string(u.Name), Text: text, After: u.Rights.String()})
 	for _, project := range slices.Sorted(maps.Keys(c.Projects)) {
 		if err := applyNested(d, SetProjectRole{By: c.By, Project: project, User: u.Name, Role: c.Projects[project]}); err != nil {
 			return Outcome{}, err

@@ -12,6 +12,7 @@ import (
 	"paas/identity"
 	"paas/server/control"
 	"paas/server/fleet"
+	"paas/services"
 	"paas/store/command"
 )
 
@@ -132,6 +133,21 @@ func programOf(command []string) string {
 	return "a command"
 }
 
+// describeExec is programOf, but names the scripts that clients run in a database. app may be nil.
+func describeExec(app *cluster.App, command []string) string {
+	if app == nil || app.Service == nil {
+		return programOf(command)
+	}
+	if recipe, err := services.Find(app.Service.Kind); err == nil {
+		for script, name := range map[services.Script]string{services.Console: "a console", services.Dump: "an export", services.Load: "an import"} {
+			if start := recipe.Command(*app.Service, script); slices.Equal(start, command[:min(len(start), len(command))]) {
+				return name
+			}
+		}
+	}
+	return programOf(command)
+}
+
 // audit records the caller's action on a replica in the audit log.
 func (s *terminalService) audit(ctx context.Context, action, what string, app cluster.AppName, instance string) error {
 	_, err := s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: action, App: app, Target: instance,
@@ -155,7 +171,7 @@ func (s *terminalService) Exec(ctx context.Context, in mesh.ExecRequest, t mesh.
 		return 0, err
 	}
 	in.Allocation = a.ID
-	if err := s.audit(ctx, "exec.started", programOf(in.Command)+" in", in.App, a.Instance()); err != nil {
+	if err := s.audit(ctx, "exec.started", describeExec(s.Store.State().LookupApp(in.App), in.Command)+" in", in.App, a.Instance()); err != nil {
 		return 0, err
 	}
 	return calls.Exec(ctx, in, t)

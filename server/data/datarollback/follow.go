@@ -32,8 +32,9 @@ func (m *Manager) begin(ctx context.Context, name cluster.AppName, id string, in
 }
 
 // follow reports the phases of a rollback, and returns its result. The rollback continues if ctx ends.
-func (m *Manager) follow(ctx context.Context, report *control.Report, name cluster.AppName, id string) error {
+func (m *Manager) follow(ctx context.Context, a *control.Attempt, id string) error {
 	var told cluster.DataRollbackPhase
+	report, name := a.Report, a.App
 	return m.Until(ctx, func(st *cluster.State) (bool, error) {
 		app := st.LookupApp(st.CurrentName(name))
 		if app == nil || app.DataRollback == nil || app.DataRollback.ID != id {
@@ -46,13 +47,14 @@ func (m *Manager) follow(ctx context.Context, report *control.Report, name clust
 		}
 		if r.Phase != told {
 			told = r.Phase
-			reportPhase(st, report, app)
+			reportPhase(st, a, app)
 		}
 		return false, nil
 	})
 }
 
-func reportPhase(st *cluster.State, report *control.Report, app *cluster.App) {
+func reportPhase(st *cluster.State, a *control.Attempt, app *cluster.App) {
+	report := a.Report
 	switch r := app.DataRollback; r.Phase {
 	case cluster.DataRestoring:
 		for _, swap := range r.Swaps {
@@ -62,7 +64,9 @@ func reportPhase(st *cluster.State, report *control.Report, app *cluster.App) {
 			}
 			if v := st.SwapSource(r, owner, swap); v != nil && v.Copy != nil {
 				report.Step("Restoring the data while %s keeps running", app.Name)
-				report.Offer(cluster.Fix{Text: "to cancel", Command: v.CancelAdvice()})
+				if a.TaskID == "" { // a task has its own way to be cancelled
+					report.Offer(cluster.Fix{Text: "to cancel", Command: v.CancelAdvice()})
+				}
 				break
 			}
 		}

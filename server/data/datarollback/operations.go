@@ -51,7 +51,7 @@ func (m *Manager) rollBack(ctx context.Context, a *control.Attempt) (*api.Deploy
 			return nil, err
 		}
 	}
-	return nil, m.follow(ctx, a.Report, a.App, id)
+	return nil, m.follow(ctx, a, id)
 }
 
 // cancel ends a rollback that has not swapped its data yet.
