@@ -2,7 +2,9 @@ package cli
 
 import (
 	"bufio"
+	"context"
 	"fmt"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"strings"
@@ -13,6 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 	"golang.org/x/term"
 
+	"paas/api"
+	"paas/api/apitest"
 	"paas/internal/testutil/fixture"
 )
 
@@ -131,6 +135,36 @@ func TestRemovingAUserAsksInATerminal(t *testing.T) {
 	}
 	text, _ := bufio.NewReader(master).ReadString(0)
 	if cmd.Wait() == nil || !strings.Contains(text, "Remove maria and revoke") || !strings.Contains(text, "Nothing was changed") {
+		t.Errorf("got %q", text)
+	}
+}
+
+// onePromotion plans the promotion of one service.
+type onePromotion struct{ api.EnvironmentService }
+
+func (onePromotion) PlanPromotion(context.Context, api.PromoteProject) (*api.PromotionPlan, error) {
+	return &api.PromotionPlan{Services: []api.ServicePromotion{
+		{Service: "web", From: "shop-qa-web", To: "shop-web", Release: 2, Preview: &api.Preview{App: "shop-web"}}}}, nil
+}
+
+func TestPromotingAProjectAsksInATerminal(t *testing.T) {
+	t.Setenv("CI", "")
+	services := apitest.Services(&fake{Fake: apitest.Fake{Data: fakeData()}})
+	services.Environments = onePromotion{services.Environments}
+	h, err := handlerOf(services)
+	if err != nil {
+		t.Fatal(err)
+	}
+	srv := httptest.NewServer(h)
+	defer srv.Close()
+	master, slave := openPTY(t)
+	cmd := startOn(t, slave, srv.URL, "promote", "-p", "shop-qa", "shop")
+	_ = slave.Close() // the output then ends with the program
+	if _, err := master.WriteString("n\n"); err != nil {
+		t.Fatal(err)
+	}
+	text, _ := bufio.NewReader(master).ReadString(0)
+	if cmd.Wait() == nil || !strings.Contains(text, "Promote to shop?") || !strings.Contains(text, "Nothing was changed") {
 		t.Errorf("got %q", text)
 	}
 }

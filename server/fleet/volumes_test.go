@@ -28,3 +28,23 @@ func TestAVolumeFoundOnADiskCountsElsewhereOnlyAfterARecovery(t *testing.T) {
 		}
 	}
 }
+
+func TestAVolumeIsNotMissingWhileAContainerHasIt(t *testing.T) {
+	v := cluster.Volume{ID: "vol-1", App: "blog", Name: "data", Node: "a", Written: true}
+	for _, c := range []struct {
+		state     cluster.AllocationState
+		container string
+		missing   bool
+	}{{cluster.AllocationStarting, "", true}, {cluster.AllocationStarting, "c1", false}, {cluster.AllocationHealthy, "c1", false}} {
+		d, reports := (&cluster.Snapshot{}).State().Draft(1), &VolumeReports{}
+		d.PutNode(cluster.Node{ID: "a"})
+		d.PutVolume(v)
+		a := cluster.Allocation{ID: "a-1", App: "blog", Type: cluster.ProcessWeb, Node: "a", Mounts: []cluster.Mount{{Volume: v.ID}}}
+		a.Observed.State, a.Observed.ContainerID = c.state, c.container
+		d.PutAllocation(a)
+		reports.record("a", &mesh.VolumeReport{})
+		if got := reports.Missing(d.State(), &v); got != c.missing {
+			t.Errorf("%+v: missing is %t", c, got)
+		}
+	}
+}

@@ -85,7 +85,7 @@ const BucketDelay = 25 * time.Second
 // AwaitsSchedule returns an error while a volume lacks the backups that a bucket turns on.
 func AwaitsSchedule(st *cluster.State) error {
 	for v := range st.Volumes() {
-		if app := offsite.DependentApp(st, v); app != nil && app.Service == nil && offsite.HasBucket(st) {
+		if app := offsite.DependentApp(st, v); app != nil && app.Service == nil && v.Location.Directory == "" && offsite.HasBucket(st) {
 			if x := st.ArchiveOf(v.App, v.Name); x == nil || x.Undecided && !x.Scheduled {
 				return fmt.Errorf("volume %s of %s gets no backups", v.Name, v.App)
 			}

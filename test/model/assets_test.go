@@ -101,6 +101,9 @@ func (m *model) checkNewBuild(app cluster.AppName, r *cluster.Release) error {
 	old := m.served[label]
 	m.served[label], m.served[r.Image.Digest] = files, files
 	lost := slices.DeleteFunc(slices.Clone(old), func(file string) bool { return slices.Contains(files, file) })
+	for earlier := range m.state().Releases(app) { // a failed release is returned to, or tried again
+		known = known || earlier.Version < r.Version && earlier.Image.Digest == r.Image.Digest
+	}
 	if !known && r.Rollout.Assets == assetsDir && r.PromotedFrom == "" && len(lost) > 0 {
 		return fmt.Errorf("%s of %s names its assets, but lacks %.15s", r.Version, app, lost)
 	}

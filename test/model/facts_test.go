@@ -161,6 +161,9 @@ func (m *model) observeApps() error {
 		m.facts[label+" release"], m.facts[label+" jobs"] = app.Latest.String(), view.app.Jobs["report"].Schedule
 		m.observeDetection(app)
 		m.observeTuning(app)
+		if _, web := m.current(app.Name).Processes[cluster.ProcessWeb]; web && strings.HasPrefix(serviceOf(app), "worker-") {
+			errs = append(errs, fmt.Errorf("the worker %s has a web process", app.Name))
+		}
 		if st.ServesWeb(app) {
 			m.recordOptional(label+" URL", view.app.URL)
 			m.recordOptional(label+" visitors", fmt.Sprint("closed: ", m.closed(app.Name)))

@@ -54,6 +54,11 @@ func (m *model) observeImages(before map[string]string) error {
 		if !m.hasMigrated(app.Name) && slices.Contains(r.Processes[cluster.ProcessRelease].Command, "migrate") {
 			errs = append(errs, fmt.Errorf("%s runs %s, whose release command has never succeeded", app.Name, r.Version))
 		}
+		if r.Version == 0 && m.allows(app.Name, toRegress) { // the user has accepted its old data, although no release has succeeded
+			for v := range st.VolumesOf(app.Name) {
+				delete(m.writers, v.ID)
+			}
+		}
 		if st.Temporary(app) || r.Version == 0 {
 			continue
 		}

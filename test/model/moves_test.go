@@ -108,6 +108,7 @@ func (m *model) useAnOffer(app cluster.AppName, n int) error {
 	}
 	m.diskOf(v).Offer("/mnt/big")
 	servertest.PassTime(5 * time.Second)
+	m.checkpoint()
 	if _, err := m.client().CreateVolume(m.ctx(), app, in); err != nil {
 		return err
 	}

@@ -73,6 +73,7 @@ func appOperations() map[string]modelOperation {
 		"review":                      {1, (*model).review, 0},
 		"end reviews":                 {1, (*model).endReviews, 0},
 		"open a window":               {2, (*model).openWindow, byNobody},
+		"update now":                  {1, (*model).updateNow, byNobody},
 		"set an update policy":        {1, (*model).setUpdatePolicy, 0},
 		"check the image":             {1, (*model).checkImage, 0},
 		"set an allowlist":            {2, (*model).setAllowlist, 0},
@@ -136,6 +137,8 @@ func projectOperations() map[string]modelOperation {
 		"promote a project":       {2, (*model).promoteProject, onProject | migrates},
 		"protect or unprotect":    {2, (*model).protect, onProject | guarded},
 		"rename a project":        {1, (*model).renameProject, onProject | guarded},
+		"add a database":          {1, (*model).addDatabase, onProject},
+		"add a worker":            {1, (*model).addWorker, onProject},
 		"adopt or release an app": {1, (*model).adopt, 0},
 		"recreate the project":    {2, (*model).recreateProject, onProject | migrates},
 	}

@@ -76,6 +76,43 @@ func (m *model) adopt(cluster.AppName, int) error {
 	return servertest.ErrorOf(m.client().UpdateProject(m.ctx(), root, in))
 }
 
+// addDatabase creates a database in the step's project, or restores one into it, and moves the app there.
+func (m *model) addDatabase(app cluster.AppName, n int) (err error) {
+	name := m.step.place.project()
+	in := api.CreateService{Kind: m.step.place.databaseKind(), Name: cluster.AppName(fmt.Sprint(name, "-added-", m.next())), Plan: "tiny", InProject: name}
+	if n%2 == 1 {
+		if in.From, err = m.databaseOf(app); err == nil {
+			_, _, in.To, err = m.backUpAndDamage(in.From)
+		}
+	}
+	if err == nil {
+		_, err = m.client().CreateService(m.ctx(), in, nil)
+	}
+	if err != nil {
+		return err
+	}
+	if got := projectOf(m.state().LookupApp(in.Name)); got != name {
+		return fmt.Errorf("%s is in the project %q", in.Name, got)
+	}
+	m.checkpoint()
+	m.ask(app, "database", toCross)
+	return m.linkTo(app, in.Name)
+}
+
+// addWorker adds an app without a web process to the step's project. Neither it nor its clones may ever get one.
+func (m *model) addWorker(cluster.AppName, int) error {
+	name := m.step.place.project()
+	in := api.CreateApp{Name: cluster.AppName(fmt.Sprint(name, "-worker-", m.next())), Project: name}
+	if _, err := m.client().CreateApp(m.ctx(), in); err != nil {
+		return err
+	}
+	m.checkpoint()
+	m.ask(in.Name, "")
+	_, err := m.client().DeploySource(m.ctx(), in.Name, api.DeploySource{Archive: servertest.SourceArchive(m.t, servertest.Procfile("web: ok\nworker: ok\n")),
+		Settings: api.DeploySettings{BuildChange: api.BuildChange{Worker: new(true)}}}, nil)
+	return err
+}
+
 // share sets a shared variable. Each app must get it in one release, and a commit that uses it may add another.
 func (m *model) share(_ cluster.AppName, n int) error {
 	name, value := m.step.place.project(), fmt.Sprintf("shared-%d-x", m.next())

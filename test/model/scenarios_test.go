@@ -77,6 +77,8 @@ func appScenarios() map[string]string {
 			set an update policy @shop/web 3!; open a window; viewer: check the image!; apply; open a window @ 1; rename;
 			open a window @ 2; restore a volume in place; open a window @ 3; check the image; set an update policy;
 			apply; roll back`,
+		"a user can start an update at any time": `
+			update now @shop/web; update now @ 1; apply; update now @blog 2; update now; roll back`,
 		"an update does not leave the volume of a single app behind": `
 			open a window @blog 3; open a window`,
 		"an update does not delete the files of a service without its volume": `
@@ -139,6 +141,9 @@ func projectScenarios() map[string]string {
 		"a file changes only the rules of a file": `
 			set a limit @shop/web 5; set a limit @ 1; set an allowlist @ 1; apply @ limits allow; set a variable; clone;
 			roll back @ 1; set sign-in @ 1; push a commit @ except; review a project @ 1`,
+		"added services outlast an apply, and are cloned": `
+			add a worker @shop/web; add a database; add a database @ 1; viewer: add a database!; team: add a database @ 1!; share a variable; clone;
+			promote a project; roll back; recreate the project`,
 		"a clone shares nothing": `
 			apply and confirm @shop/web secret-file outside-link; share a variable; set a variable; copy the URL;
 			adopt or release an app; clone @ 1; write data @shop-qa/web; apply!; apply @ outside-link; share a variable;

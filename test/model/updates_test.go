@@ -79,9 +79,16 @@ func (m *model) followPatches(app cluster.AppName) (err error) {
 	return servertest.ErrorOf(m.client().SetUpdatePolicy(m.ctx(), app, in))
 }
 
-// openWindow publishes a patch, and lets one window of an app pass. The last digit of n in base 2*patchKinds chooses the kind
-// of patch and of leader change, and the rest is the argument steps of passWindow.
-func (m *model) openWindow(app cluster.AppName, n int) error {
+func (m *model) openWindow(app cluster.AppName, n int) error { return m.patch(app, n, m.passWindow) }
+func (m *model) updateNow(app cluster.AppName, n int) error  { return m.patch(app, n, m.requestUpdate) }
+
+// updateTrigger starts the update of an app, and waits for its end. Unless steps is 0, the leader changes after steps-1
+// further changes of the state, counted from the start of the update.
+type updateTrigger func(app cluster.AppName, steps int, endTerm func(*servertest.Host)) error
+
+// patch publishes a patch, and triggers an update. The last digit of n in base 2*patchKinds chooses the kind of patch and
+// of leader change, and the rest is the argument steps of trigger.
+func (m *model) patch(app cluster.AppName, n int, trigger updateTrigger) error {
 	if s := m.imageStatus(app); s.Policy != cluster.UpdatesPatch || !strings.HasPrefix(s.Image, "web:1.0.") {
 		if err := m.prepare(func() error { return m.followPatches(app) }); err != nil {
 			return err
@@ -105,11 +112,11 @@ func (m *model) openWindow(app cluster.AppName, n int) error {
 			return err
 		}
 	}
-	return m.update(app, kind, n)
+	return m.update(app, kind, n, trigger)
 }
 
 // update publishes a patch of a kind, and requires its result. The image declares the app's mount as a VOLUME.
-func (m *model) update(app cluster.AppName, kind, n int) error {
+func (m *model) update(app cluster.AppName, kind, n int, trigger updateTrigger) error {
 	patch, registry := 2*m.next(), m.leader().Registry
 	image := fmt.Sprint("web:1.0.", patch)
 	registry.With(func() { registry.Patches = []int{patch} })
@@ -133,7 +140,7 @@ func (m *model) update(app cluster.AppName, kind, n int) error {
 		m.programs.With(func() { m.programs.Volumes[image] = []string{"/var/lib/data"} })
 	}
 	steps := n / (2 * patchKinds) * min(1, len(m.servers)-1)
-	if err := m.passWindow(app, steps, servertest.Pick([]func(*servertest.Host){stepDown, restartHost}, n/patchKinds)); err != nil || m.frozen {
+	if err := trigger(app, steps, servertest.Pick([]func(*servertest.Host){stepDown, restartHost}, n/patchKinds)); err != nil || m.frozen {
 		return err
 	}
 	after := m.imageStatus(app)
@@ -166,8 +173,7 @@ func (m *model) breakBackups(broken bool) {
 	}
 }
 
-// passWindow opens one window of an app, and waits for its update. Unless steps is 0, the leader changes after steps-1
-// further changes of the state, counted from the start of the update.
+// passWindow is the updateTrigger that opens one window.
 func (m *model) passWindow(app cluster.AppName, steps int, endTerm func(*servertest.Host)) error {
 	opens := time.Now().UTC().Add(time.Minute + time.Second).Truncate(time.Minute)
 	schedule := func(text string) error {
@@ -176,18 +182,35 @@ func (m *model) passWindow(app cluster.AppName, steps int, endTerm func(*servert
 	if err := schedule(opens.Format("4 15 * * *")); err != nil {
 		return err
 	}
+	opened := func(u cluster.ImageUpdates) bool { return !u.Handled.Before(opens) }
+	return cmp.Or(m.awaitUpdate(app, opened, steps, endTerm), schedule(closedWindow))
+}
+
+// requestUpdate is the updateTrigger of a user who does not wait for a window.
+func (m *model) requestUpdate(app cluster.AppName, steps int, endTerm func(*servertest.Host)) error {
+	if err := servertest.ErrorOf(m.client().CheckImage(m.ctx(), app)); err != nil {
+		return err
+	}
+	if err := servertest.ErrorOf(m.client().StartUpdate(m.ctx(), app)); err != nil {
+		return err
+	}
+	return m.awaitUpdate(app, func(cluster.ImageUpdates) bool { return true }, steps, endTerm)
+}
+
+// awaitUpdate is the part of an updateTrigger that waits.
+func (m *model) awaitUpdate(app cluster.AppName, begun func(cluster.ImageUpdates) bool, steps int, endTerm func(*servertest.Host)) error {
 	ctx, cancel := context.WithTimeout(m.ctx(), 10*time.Minute)
 	defer cancel()
 	leader, first := m.leader(), uint64(0)
 	if err := leader.Server.Until(ctx, func(st *cluster.State) (bool, error) {
 		u := st.LookupApp(app).OwnUpdates()
-		if u.Handled.Before(opens) {
+		if !begun(u) {
 			return false, nil
 		}
 		first = cmp.Or(first, st.Index())
 		return !u.Last.Active() || st.Index()+1 >= first+uint64(steps), nil
 	}); err != nil {
-		return fmt.Errorf("the window did not open: %v", err)
+		return fmt.Errorf("the update did not begin: %v", err)
 	}
 	if steps > 0 {
 		m.title += fmt.Sprintf(" with a new leader in %+v", m.imageStatus(app).Last.Phase)
@@ -199,7 +222,7 @@ func (m *model) passWindow(app cluster.AppName, steps int, endTerm func(*servert
 			return errors.New("the update does not end")
 		}
 	}
-	return schedule(closedWindow)
+	return nil
 }
 
 // checkBackedUp requires that an update has a release only after a backup of the app's volumes and linked databases.

@@ -196,6 +196,16 @@ func TestAlertTargetsCanBeTested(t *testing.T) {
 	}
 }
 
+func TestAChannelAtTheClusterItselfIsRefused(t *testing.T) {
+	t.Parallel()
+	h := servertest.NewHost(t)
+	own := api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted("https://" + h.Server.Addr().String() + "/v1/apps")}
+	h.WantError(servertest.ErrorOf(h.Client.SetAlertTarget(t.Context(), "ops", own)), cluster.KindInvalid, "ops was not added")
+	if list, err := h.Client.AlertTargets(t.Context()); err != nil || len(list) != 0 {
+		t.Errorf("the channels are %+v, %v", list, err)
+	}
+}
+
 func TestRuleReportsAFailedQuery(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
 		h := servertest.NewHost(t)
