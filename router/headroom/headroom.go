@@ -31,7 +31,7 @@ func Run(ctx context.Context, hostBytes int64, requests func() uint64) {
 		return
 	}
 	defer debug.SetGCPercent(defaultPercent)
-	p, current, h := newPacer(hostBytes), defaultPercent, readHeap()
+	p, h := newPacer(hostBytes), readHeap()
 	for second, collected := wait.Tick(time.Second), nextCollection(); ; {
 		release := false
 		select {
@@ -42,8 +42,7 @@ func Run(ctx context.Context, hostBytes int64, requests func() uint64) {
 		case <-second:
 			second, release = wait.Tick(time.Second), p.sample(readHeap(), requests())
 		}
-		if percent := p.percent(h); percent < current*9/10 || percent > current*11/10 { // a change stops the world
-			current = percent
+		if percent, current := p.percent(h), currentPercent(); percent < current*9/10 || percent > current*11/10 { // a change stops the world
 			debug.SetGCPercent(percent)
 		}
 		if release {
@@ -57,6 +56,13 @@ func nextCollection() <-chan struct{} {
 	done := make(chan struct{})
 	runtime.AddCleanup(new(*byte), func(c chan struct{}) { close(c) }, done)
 	return done
+}
+
+// currentPercent returns the value of GOGC, which package quiet also sets while the process starts.
+func currentPercent() int {
+	s := []metrics.Sample{{Name: "/gc/gogc:percent"}}
+	metrics.Read(s)
+	return int(s[0].Value.Uint64())
 }
 
 // heap has the runtime's figures in bytes.

@@ -1,4 +1,6 @@
-// Package quiet stops the databases' libraries from printing and from lowering GOMAXPROCS during initialization. They
-// would do so in every process of this program, including the CLI. Go initializes packages in the order of their names,
-// each as soon as its imports are initialized. This package imports so little that it comes first.
+// Package quiet prepares the process for the initialization of libraries, which every command pays for. It stops those of
+// the databases from printing and from lowering GOMAXPROCS, and postpones the first garbage collection.
+//
+// Go initializes packages in the order of their names, each as soon as its imports are initialized. This package imports
+// so little that it comes before those libraries.
 package quiet

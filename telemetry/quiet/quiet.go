@@ -17,6 +17,7 @@ var set = begin()
 
 func begin() bool {
 	log.SetOutput(io.Discard)
+	postponeCollection()
 	return os.Getenv(maxProcsVariable) == "" && os.Setenv(maxProcsVariable, strconv.Itoa(runtime.GOMAXPROCS(0))) == nil
 }
 
