@@ -84,7 +84,7 @@ func (j *job) vetDockerfile(ctx context.Context, text []byte) (detect.Dockerfile
 		}
 	}
 	for _, ref := range append(use.Bases, use.Other...) {
-		facts, ok, err := j.b.engine.facts(ctx, ref)
+		facts, ok, err := j.describe(ctx, ref)
 		if err != nil {
 			return use, err
 		}
@@ -139,14 +139,9 @@ func (b *Builder) missed(ref string, now, since time.Time) error {
 // localImage describes the engine's copy of ref. The ID is "" if there is no complete one, if it is private and the app
 // has no login that has pulled it, or if it came from a registry that the build may not contact.
 func (j *job) localImage(ctx context.Context, ref string) (detect.ImageFacts, error) {
-	facts, ok, err := j.b.engine.facts(ctx, ref)
+	facts, ok, err := j.b.engine.completeFacts(ctx, ref)
 	if ok {
 		ok, err = j.mayUse(ref, facts)
-	}
-	if ok {
-		var incomplete string
-		incomplete, err = j.b.engine.incompleteManifest(ctx, facts, "")
-		ok = err == nil && incomplete == ""
 	}
 	if ok && facts.Digest != "" && j.checkRegistry(ctx, ref) != nil {
 		var pulled bool
@@ -188,6 +183,26 @@ func (j *job) isClosed(ctx context.Context, ref string) bool {
 // fetchBase makes sure that the engine has a base image that the app may use. One from a registry is pulled again
 // after baseAge, or on request; one that was built or loaded locally is never replaced.
 func (j *job) fetchBase(ctx context.Context, ref string) (detect.ImageFacts, error) {
+	if facts, ok := j.fetched[ref]; ok {
+		return facts, nil
+	}
+	facts, err := j.renewBase(ctx, ref)
+	if err == nil {
+		j.fetched = cluster.CloneConfig(j.fetched)
+		j.fetched[ref] = facts
+	}
+	return facts, err
+}
+
+// describe is engine.facts, but does not ask again about an image that the build has fetched.
+func (j *job) describe(ctx context.Context, ref string) (facts detect.ImageFacts, ok bool, err error) {
+	if facts, ok := j.fetched[ref]; ok {
+		return facts, true, nil
+	}
+	return j.b.engine.facts(ctx, ref)
+}
+
+func (j *job) renewBase(ctx context.Context, ref string) (detect.ImageFacts, error) {
 	local, err := j.localImage(ctx, ref)
 	if err != nil || local.ID == "" {
 		return j.pullMissing(ctx, ref, err)
@@ -238,7 +253,7 @@ func (j *job) begins(ctx context.Context, refs ...string) error {
 		if ref == "" || slices.ContainsFunc(j.bases, func(b cluster.Base) bool { return b.Name == ref }) {
 			continue
 		}
-		facts, ok, err := j.b.engine.facts(ctx, ref)
+		facts, ok, err := j.describe(ctx, ref)
 		if err != nil {
 			return err
 		}

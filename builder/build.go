@@ -94,8 +94,8 @@ type job struct {
 	facts     detect.ImageFacts    // of the finished image
 	site      bool                 // the image serves the files that the build of a detected app made
 	bases     []cluster.Base
-	triggers  []string // ONBUILD instructions of the images that the build uses
-	fetched   []string // images that fetchOnce has fetched
+	triggers  []string                     // ONBUILD instructions of the images that the build uses
+	fetched   map[string]detect.ImageFacts // the results of fetchBase
 	phases    map[string]time.Duration
 	tree      *os.Root // the whole source; nil before plan
 	workspace *os.Root // nil unless the context is a workspace above the app's folder

@@ -124,18 +124,31 @@ func (e *engine) controlGroups(ctx context.Context) (cgroup.Engine, error) {
 
 // facts describes an image that the engine has; ok is false when it has none.
 func (e *engine) facts(ctx context.Context, ref string, options ...client.ImageInspectOption) (facts detect.ImageFacts, ok bool, err error) {
-	in, err := e.client().ImageInspect(ctx, ref, options...)
+	in, ok, err := e.inspect(ctx, ref, options...)
+	if !ok {
+		return detect.ImageFacts{}, false, err
+	}
+	return inspectedFacts(in, ref), true, nil
+}
+
+// inspect returns the engine's description of an image; ok is false when it has none.
+func (e *engine) inspect(ctx context.Context, ref string, options ...client.ImageInspectOption) (in image.InspectResponse, ok bool, err error) {
+	in, err = e.client().ImageInspect(ctx, ref, options...)
 	if errdefs.IsNotFound(err) {
-		return detect.ImageFacts{}, false, nil
+		return in, false, nil
 	}
 	if err != nil {
-		return detect.ImageFacts{}, false, unreachable("inspect image "+ref, err)
+		return in, false, unreachable("inspect image "+ref, err)
 	}
 	e.containerd.Store(in.Descriptor != nil)
-	facts = detect.ImageFacts{ID: in.ID, Digest: digestIn(in.RepoDigests, ref), Arch: in.Architecture, SizeBytes: in.Size}
+	return in, true, nil
+}
+
+func inspectedFacts(in image.InspectResponse, ref string) detect.ImageFacts {
+	facts := detect.ImageFacts{ID: in.ID, Digest: digestIn(in.RepoDigests, ref), Arch: in.Architecture, SizeBytes: in.Size}
 	facts.Names = slices.Concat(in.RepoTags, in.RepoDigests)
 	if in.Config == nil {
-		return facts, true, nil
+		return facts
 	}
 	facts.Command, facts.Entrypoint = in.Config.Cmd, in.Config.Entrypoint
 	if in.Config.Healthcheck != nil {
@@ -151,7 +164,7 @@ func (e *engine) facts(ctx context.Context, ref string, options ...client.ImageI
 		}
 	}
 	slices.Sort(facts.Ports)
-	return facts, true, nil
+	return facts
 }
 
 // imageLocation is where the engine keeps an image.

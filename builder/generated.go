@@ -145,10 +145,9 @@ func (j *job) present(ctx context.Context, ref string) (bool, error) {
 	return ok, err
 }
 
-// fetchOnce is fetchBase, but does not fetch an image twice in one build, nor wait again for a registry that was just
-// unreachable.
+// fetchOnce is fetchBase, but does not wait again for a registry that was just unreachable.
 func (j *job) fetchOnce(ctx context.Context, ref string) error {
-	if slices.Contains(j.fetched, ref) {
+	if _, ok := j.fetched[ref]; ok {
 		return nil
 	}
 	if last, _ := errors.AsType[*pullError](j.b.missed(ref, time.Now(), j.req.Renew)); last != nil && last.failure == pullUnreachable {
@@ -159,9 +158,6 @@ func (j *job) fetchOnce(ctx context.Context, ref string) error {
 		}
 	}
 	_, err := j.fetchBase(ctx, ref)
-	if err == nil {
-		j.fetched = append(j.fetched, ref)
-	}
 	return err
 }
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/docker/docker/api/types/image"
+	"github.com/docker/docker/api/types/versions"
 	"github.com/docker/docker/client"
 	control "github.com/moby/buildkit/api/services/control"
 	"github.com/moby/buildkit/session/auth"
@@ -28,24 +30,45 @@ func (e *engine) incompleteManifest(ctx context.Context, image detect.ImageFacts
 	if !e.containerd.Load() {
 		return "", nil
 	}
-	arch = cmp.Or(arch, runtime.GOARCH)
 	in, err := e.client().ImageInspect(ctx, image.ID, client.ImageInspectWithManifests(true))
 	if err != nil {
 		return "", unreachable("inspect image "+image.ID, err)
 	}
+	return incompleteIn(in, arch), nil
+}
+
+// manifestsAPI is the first API version that lists the manifests of an image.
+const manifestsAPI = "1.48"
+
+// completeFacts is facts, but treats an image as missing if the engine lacks some of its layers.
+func (e *engine) completeFacts(ctx context.Context, ref string) (facts detect.ImageFacts, ok bool, err error) {
+	a, err := e.negotiate(ctx)
+	if err != nil {
+		return facts, false, err
+	}
+	in, ok, err := e.inspect(ctx, ref, client.ImageInspectWithManifests(!versions.LessThan(a.client.ClientVersion(), manifestsAPI)))
+	if !ok || incompleteIn(in, "") != "" {
+		return facts, false, err
+	}
+	return inspectedFacts(in, ref), true, nil
+}
+
+// incompleteIn is incompleteManifest for an inspection with manifests.
+func incompleteIn(in image.InspectResponse, arch string) (manifest string) {
+	arch = cmp.Or(arch, runtime.GOARCH)
 	for _, m := range in.Manifests {
 		switch {
 		case m.ImageData == nil, m.Size.Content == 0: // an attestation, or a platform that was never pulled
 		case m.Available && m.ImageData.Platform.Architecture == arch:
-			return "", nil
+			return ""
 		case m.Available:
 		case m.ImageData.Platform.Architecture == arch:
 			manifest = m.ID
-		case manifest == "" && (image.Arch == "" || image.Arch == m.ImageData.Platform.Architecture):
+		case manifest == "" && (in.Architecture == "" || in.Architecture == m.ImageData.Platform.Architecture):
 			manifest = m.ID // the image may have no manifest for arch
 		}
 	}
-	return manifest, nil
+	return manifest
 }
 
 // completePull fetches the layers that a pull has skipped, and describes the image again. Its error is never a
