@@ -30,8 +30,10 @@ func trickle(c net.Conn, pause time.Duration, endless string) {
 
 func TestSlowHeadsAreCut(t *testing.T) {
 	inBubble(t, say("x"), func(t *testing.T, b *bubble) {
-		took, _ := ended(b.connect())
+		took, _ := ended(b.connectPlain())
 		between(t, "silent connection closed", took, 9*time.Second, 11*time.Second)
+		took, _ = ended(b.connect())
+		between(t, "unused TLS connection closed", took, 59*time.Second, 61*time.Second)
 
 		c := b.connect()
 		go func() {
