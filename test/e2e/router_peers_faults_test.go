@@ -8,12 +8,13 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"paas/internal/testutil/fixture"
 )
 
 // The p99 of a single round varies severalfold on a shared machine, for either proxy.
-func TestFaultRouterLatency(t *testing.T) { compareWithHAProxy(t, "latency", "-rounds", "31") }
+func TestFaultRouterLatency(t *testing.T) { compareWithHAProxy(t, "latency", "-rounds", "21") }
 
 func TestFaultRouterWebSockets(t *testing.T) { compareWithHAProxy(t, "WebSockets") }
 
@@ -28,6 +29,7 @@ func compareWithHAProxy(t *testing.T, scenario string, flags ...string) {
 	peers := filepath.Join(t.TempDir(), "peers")
 	fixture.Run(t, exec.Command("go", "build", "-o", peers, "../peers"))
 	h := newHost(t)
+	h.commandTime = 10 * time.Minute
 	for _, app := range []string{"app", "other"} {
 		dir := h.repo("probe")
 		h.must(dir, "apps", "create", app)

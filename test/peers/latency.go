@@ -17,10 +17,37 @@ import (
 
 const latencyConnections = 64
 
+// traffic is a way to send requests at a fixed rate.
+type traffic struct {
+	name string
+	// burst is the interval in which the due requests leave together; 0 spaces them evenly.
+	burst time.Duration
+	// pause precedes each round, and warmUp is not measured.
+	pause, warmUp time.Duration
+	gcPercent     int
+}
+
+// traffics has clients that add no delays of their own, and clients that behave like most programs. Their load also
+// begins suddenly, so it includes the requests that a router logs before it samples.
+var traffics = []traffic{
+	{name: "steady", warmUp: warmUp, gcPercent: -1},
+	{name: "bursts", burst: time.Millisecond, pause: time.Second, gcPercent: 100},
+}
+
 // compareLatency sends half of HAProxy's peak rate to each proxy. It prints the medians of the rounds, and the p99 of
 // all rounds together, which also shows stalls that most rounds miss.
 func compareLatency(table io.Writer, proxies []*proxy, o options) error {
-	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // the clients' pauses would hide those of the proxies
+	_, _ = fmt.Fprintln(table, "traffic\tproxy\tper second\tp50\tp99\t÷ HAProxy (quartiles)\tp99 of all rounds")
+	for _, t := range traffics {
+		if err := t.compare(table, proxies, o); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t traffic) compare(table io.Writer, proxies []*proxy, o options) error {
+	defer debug.SetGCPercent(debug.SetGCPercent(t.gcPercent))
 	clients := make([][]*client, len(proxies))
 	for i, p := range proxies {
 		defer func() { closeAll(clients[i]) }()
@@ -40,19 +67,19 @@ func compareLatency(table io.Writer, proxies []*proxy, o options) error {
 	for range o.rounds {
 		for i, p := range proxies {
 			runtime.GC()
-			took, err := sendAtRate(clients[i], peak/2, o.seconds)
+			time.Sleep(t.pause)
+			took, err := t.sendAtRate(clients[i], peak/2, o.seconds)
 			if err != nil {
 				return fmt.Errorf("%s: %w", p.name, err)
 			}
 			r := result{p50: percentile(took, 50), p99: percentile(took, 99)}
 			rounds[i], all[i] = append(rounds[i], r), append(all[i], took...)
-			_, _ = fmt.Fprintf(os.Stderr, "latency, %s: p50 %v, p99 %v\n", p.name, r.p50, r.p99)
+			_, _ = fmt.Fprintf(os.Stderr, "latency, %s, %s: p50 %v, p99 %v\n", t.name, p.name, r.p50, r.p99)
 		}
 	}
-	_, _ = fmt.Fprintln(table, "proxy\tper second\tp50\tp99\t÷ HAProxy (quartiles)\tp99 of all rounds")
 	for i, p := range proxies {
 		m := median(rounds[i])
-		_, _ = fmt.Fprintf(table, "%s\t%d\t%v\t%v\t%s\t%v\n", p.name, peak/2, m.p50, m.p99,
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%d\t%v\t%v\t%s\t%v\n", t.name, p.name, peak/2, m.p50, m.p99,
 			ratios(rounds[i], rounds[0], func(r result) time.Duration { return r.p99 }), percentile(all[i], 99))
 	}
 	return nil
@@ -96,9 +123,9 @@ func peakRate(clients []*client, d time.Duration) (int, error) {
 	return rates[1], nil
 }
 
-// sendAtRate returns the latencies of evenly spaced requests. Each counts from its planned time, so a stall also counts
+// sendAtRate returns the latencies of requests at a fixed rate. Each counts from its planned time, so a stall also counts
 // for the requests that it held back.
-func sendAtRate(clients []*client, perSecond int, d time.Duration) ([]time.Duration, error) {
+func (t traffic) sendAtRate(clients []*client, perSecond int, d time.Duration) ([]time.Duration, error) {
 	var g errgroup.Group
 	took := make([][]time.Duration, len(clients))
 	began, gap := time.Now(), time.Second/time.Duration(perSecond)
@@ -110,8 +137,8 @@ func sendAtRate(clients []*client, perSecond int, d time.Duration) ([]time.Durat
 			}
 			timer := os.NewFile(uintptr(fd), "timer") // Go's own timers are up to 1 ms late
 			defer func() { _ = timer.Close() }()
-			for at := gap * time.Duration(i); at < warmUp+d; at += gap * time.Duration(len(clients)) {
-				if left := at - time.Since(began); left > 0 {
+			for at := gap * time.Duration(i); at < t.warmUp+d; at += gap * time.Duration(len(clients)) {
+				if left := at.Truncate(t.burst) + t.burst - time.Since(began); left > 0 {
 					if err := unix.TimerfdSettime(fd, 0, &unix.ItimerSpec{Value: unix.NsecToTimespec(int64(left))}, nil); err != nil {
 						return err
 					}
@@ -122,7 +149,7 @@ func sendAtRate(clients []*client, perSecond int, d time.Duration) ([]time.Durat
 				if err := c.getPage(); err != nil {
 					return err
 				}
-				if at >= warmUp {
+				if at >= t.warmUp {
 					took[i] = append(took[i], time.Since(began)-at)
 				}
 			}
