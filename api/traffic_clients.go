@@ -82,7 +82,8 @@ type ClientQuery struct {
 func (q ClientQuery) Run(ctx context.Context, logs OutputService) ([]BusyClient, error) {
 	search, all := q.Search, []BusyClient{}
 	search.Sources = []cluster.LogSource{cluster.LogSourceRouter}
-	search.Query += fmt.Sprintf(" %s:* | stats by (%[1]s) count() requests, count() if (status:>=400) errors, sum(bytes) sent, "+
+	search.Query += fmt.Sprintf(" %s:*"+logline.WeighRequests+" | math (bytes * weight) as bytes "+
+		"| stats by (%[1]s) sum(weight) requests, sum(weight) if (status:>=400) errors, sum(bytes) sent, "+
 		"max(user_agent) agent | sort by (requests desc, %[1]s) limit %d", q.By, q.Limit)
 	err := logs.SearchOutput(ctx, search, func(l mesh.LogLine) error {
 		number := func(name string) int64 {

@@ -11,22 +11,20 @@ import (
 )
 
 const (
-	// maxRequestLines limits the logged requests per app and second, and in a burst. Further requests are only counted.
-	// The allowance returns line by line, because storing the lines of a whole second at once would delay requests.
-	maxRequestLines = 1000
 	// maxWaiting limits the buffered lines.
-	maxWaiting = 30 * maxRequestLines
+	maxWaiting = 30 * completeRate
 	// maxPath limits the length of a logged path, in bytes.
 	maxPath = 500
 )
 
-// requestLog buffers one line per request until it is taken.
+// requestLog buffers one line per request until it is taken. Of a very busy app, it has a sample.
 type requestLog struct {
-	mu      sync.Mutex
-	lines   []logline.Entry
-	spent   time.Time // up to when the allowance is used
-	noticed time.Time // of the last notice
-	left    int       // requests dropped since the last notice
+	mu    sync.Mutex
+	lines []logline.Entry
+	// Errors are sampled apart from other requests, so that rare ones are all logged.
+	errors, others sampler
+	noticed        time.Time // of the last notice
+	left           int       // requests dropped since the last notice
 }
 
 // add logs a request. It omits the query, which may hold secrets.
@@ -34,26 +32,35 @@ func (l *requestLog) add(ex *exchange, method, path []byte) {
 	now := time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if oldest := now.Add(-time.Second); l.spent.Before(oldest) {
-		l.spent = oldest
+	s := &l.others
+	if levelOf(ex) == "error" {
+		s = &l.errors
 	}
-	if !l.spent.Before(now) || len(l.lines) > maxWaiting {
+	rate := s.sample(now)
+	if rate == 0 || len(l.lines) > maxWaiting {
 		l.left++
 		return
 	}
-	l.spent = l.spent.Add(time.Second / maxRequestLines)
-	l.lines = append(l.lines, lineOf(ex, string(method), path, now))
+	line := lineOf(ex, string(method), path, now)
+	if rate > 1 {
+		line.Fields = append(line.Fields, logline.SampleRateField, strconv.Itoa(rate))
+	}
+	l.lines = append(l.lines, line)
 }
 
-func lineOf(ex *exchange, method string, rawPath []byte, now time.Time) logline.Entry {
-	path, status, level := encodePath(rawPath[:min(len(rawPath), maxPath)]), strconv.Itoa(ex.status), "info"
+func levelOf(ex *exchange) string {
 	switch {
 	case ex.closed:
 	case ex.failed != "" && byRule(ex.status), ex.failed == failDrain.code && ex.status < 500:
-		level = "warn"
+		return "warn"
 	case ex.failed != "" || ex.status >= 500:
-		level = "error"
+		return "error"
 	}
+	return "info"
+}
+
+func lineOf(ex *exchange, method string, rawPath []byte, now time.Time) logline.Entry {
+	path, status, level := encodePath(rawPath[:min(len(rawPath), maxPath)]), strconv.Itoa(ex.status), levelOf(ex)
 	took := milliseconds(now.Sub(ex.start))
 	text := method + " " + path + " " + status + " " + took + " ms"
 	f := make([]string, 0, 28) // with the replica and the cache
@@ -119,7 +126,7 @@ func (l *requestLog) take() []logline.Entry {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if now := time.Now(); l.left > 0 && now.Sub(l.noticed) >= time.Second {
-		text := "… " + strconv.Itoa(l.left) + " requests not logged: more than " + strconv.Itoa(maxRequestLines) + " per second"
+		text := "… " + strconv.Itoa(l.left) + " requests not logged: more than " + strconv.Itoa(completeRate) + " per second"
 		l.lines = append(l.lines, logline.Entry{At: now.UnixNano(), Text: text,
 			Fields: []string{"level", "warn", "left_out", strconv.Itoa(l.left)}})
 		l.left, l.noticed = 0, now

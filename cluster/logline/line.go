@@ -9,6 +9,12 @@ import (
 // MaxText bounds a line's text, in bytes.
 const MaxText = 16 << 10
 
+// SampleRateField has the number of requests that a line of a router stands for. It is absent if that is 1.
+const SampleRateField = "sample_rate"
+
+// WeighRequests is a LogsQL pipe that gives each line of a router the field weight. Its sum estimates the requests.
+const WeighRequests = " | math (" + SampleRateField + " default 1) as weight"
+
 // Stream holds log lines from one source.
 type Stream struct {
 	// Labels name the source: name, value, name, value…

@@ -213,3 +213,12 @@ func TestSearchIgnoresColors(t *testing.T) {
 		t.Errorf("a color code is found: %q", got)
 	}
 }
+
+func TestSampledRequestsCountByTheirWeight(t *testing.T) {
+	s, now := openTemp(t), time.Now().UnixNano()
+	wrote(t, s, stream("blog", "web.1", logline.Entry{At: now, Text: "GET /"},
+		logline.Entry{At: now + 1, Text: "GET /", Fields: []string{logline.SampleRateField, "40"}}))
+	if got := texts(t, s, logline.Search{Query: "*" + logline.WeighRequests + " | stats sum(weight) n"}); len(got) != 1 || got[0] != `{"n":"41"}` {
+		t.Errorf("got %q, want 41", got)
+	}
+}

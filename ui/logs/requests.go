@@ -105,8 +105,8 @@ func showRequests(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if p.Newest {
 		order, groupOrder = "_time", "requests"
 	}
-	groups.Query = fmt.Sprintf("%s | stats by (method, path, status) count() requests, quantile(0.95, ms) p95, max(ms) slowest "+
-		"| sort by (%s desc) limit %d", p.filter()+groupPaths(), groupOrder, requestsShown)
+	groups.Query = fmt.Sprintf("%s | stats by (method, path, status) sum(weight) requests, quantile(0.95, ms) p95, max(ms) slowest "+
+		"| sort by (%s desc) limit %d", p.filter()+groupPaths()+logline.WeighRequests, groupOrder, requestsShown)
 	single.Query = fmt.Sprintf("%s | sort by (%s desc) limit %d", p.filter(), order, requestsShown)
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return v.API.SearchOutput(ctx, groups, p.addGroup) })
