@@ -28,6 +28,7 @@ func Of(d cluster.Diff, databases Databases) (List, error) {
 			c.compareSize()
 			c.compareCode()
 			c.compareSettings()
+		case c.was.exists && isUnfinishedRestore(d.Old, c.was.app): // ending it loses nothing
 		case c.was.exists && c.was.app.Project != nil:
 			c.add(Destroys, "", "destroys service %s", c.was.app.Project.Service)
 		case c.was.exists:
@@ -39,6 +40,15 @@ func Of(d cluster.Diff, databases Databases) (List, error) {
 	f.compareSecrets()
 	slices.SortStableFunc(f.found, func(a, b Effect) int { return cmp.Compare(a.App, b.App) })
 	return f.found, f.err
+}
+
+// isUnfinishedRestore reports whether app is a database that is being restored into a project, and has never run.
+func isUnfinishedRestore(st *cluster.State, app *cluster.App) bool {
+	if app.Service == nil || app.Current != 0 || app.Project == nil || !app.Project.Adopted || !st.Supports(cluster.LevelProjectServices) {
+		return false
+	}
+	v, err := st.Volume(app.Name, app.Service.Volume())
+	return err == nil && v.Copy != nil && v.Copy.Kind == cluster.CopyService
 }
 
 // Apps returns the apps on which a change can have effects, sorted. They include those that will get other shared variables.

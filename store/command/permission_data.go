@@ -104,6 +104,11 @@ func (c KeepArchive) authorize(p permission) error {
 func (c NoteRehearsal) authorize(p permission) error { return p.needArchive(c.ID) }
 
 func (c BeginCopy) authorize(p permission) error {
+	if c.Service != nil && c.Service.AdoptedBy != "" {
+		if err := p.needProject(cluster.RoleDeveloper, c.Service.AdoptedBy); err != nil { // it may be protected
+			return err
+		}
+	}
 	if c.Service != nil {
 		return cmp.Or(c.Service.authorize(p), p.needArchive(c.Copy.Archive))
 	}

@@ -125,7 +125,7 @@ func compareReplicas(p *api.Preview, was, now mesh.Assignment, downtime bool, un
 		if c.Subject == "env" {
 			told = append(told, strings.Split(c.Text, ", ")...)
 		} else if c.Subject == "plan" { // a database's command has settings that depend on its memory
-			unknown = append(unknown, "command", "memory")
+			told, unknown = append(told, "memory"), append(unknown, "command")
 		} else if slices.Contains([]string{"image", "volume", "command", "memory"}, c.Subject) && !strings.HasPrefix(c.Text, "report") {
 			told = append(told, c.Subject)
 		}

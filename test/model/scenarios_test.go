@@ -143,7 +143,8 @@ func projectScenarios() map[string]string {
 			roll back @ 1; set sign-in @ 1; push a commit @ except; review a project @ 1`,
 		"added services outlast an apply, and are cloned": `
 			add a worker @shop/web; add a database; add a database @ 1; viewer: add a database!; team: add a database @ 1!; share a variable; clone;
-			promote a project; roll back; recreate the project`,
+			promote a project; roll back; recreate the project; protect or unprotect; developer: add a database @ 1!;
+			operator: add a database @ 1`,
 		"a clone shares nothing": `
 			apply and confirm @shop/web secret-file outside-link; share a variable; set a variable; copy the URL;
 			adopt or release an app; clone @ 1; write data @shop-qa/web; apply!; apply @ outside-link; share a variable;

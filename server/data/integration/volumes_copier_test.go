@@ -38,9 +38,16 @@ func startVolumeCopy(t *testing.T, action string) *servertest.PendingCopy {
 }
 
 // startServiceRestore begins to restore the service db as db2 on another node.
-func startServiceRestore(t *testing.T) *servertest.PendingCopy {
+func startServiceRestore(t *testing.T) *servertest.PendingCopy { return startServiceRestoreIn(t, "") }
+
+// startServiceRestoreIn is startServiceRestore into a new protected project, unless that is "".
+func startServiceRestoreIn(t *testing.T, project cluster.ProjectName) *servertest.PendingCopy {
 	t.Helper()
 	h, _, other := servertest.WithTwoNodes(t, "web: ok\n")
+	if project != "" {
+		h.Must(servertest.ErrorOf(h.Client.CreateProject(t.Context(), api.CreateProject{Name: project})))
+		h.Must(servertest.ErrorOf(h.Client.UpdateProject(t.Context(), project, api.UpdateProject{Protected: new(true)})))
+	}
 	for _, disk := range []*servertest.StubDisk{h.Agent.Disk, other.Agent.Disk} {
 		disk.With(func() { disk.Dump = "all files" })
 	}
@@ -48,7 +55,7 @@ func startServiceRestore(t *testing.T) *servertest.PendingCopy {
 		t.Fatal(err)
 	}
 	return servertest.StartCopy(h, other, "db2", func(ctx context.Context, c *api.Client) error {
-		_, err := c.CreateService(ctx, api.CreateService{From: "db", Name: "db2", Node: string(other.Agent.Node.ID)}, nil)
+		_, err := c.CreateService(ctx, api.CreateService{From: "db", Name: "db2", Node: string(other.Agent.Node.ID), InProject: project}, nil)
 		return err
 	})
 }
@@ -204,12 +211,14 @@ func TestACopyWithOlderServersIsCompleteOrGone(t *testing.T) {
 }
 
 func TestAnInterruptedClientRollsBackTheRestoreOfAService(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		p := startServiceRestore(t)
-		p.Interrupt()
-		awaitEnd(p, "was rolled back: the command was interrupted")
-		p.Host.Await("the service is gone", func() bool { _, err := p.Host.Server.Store.State().App("db2"); return err != nil })
-	})
+	for _, project := range []cluster.ProjectName{"", "shop"} {
+		servertest.InBubble(t, func(t *testing.T) {
+			p := startServiceRestoreIn(t, project)
+			p.Interrupt()
+			awaitEnd(p, "was rolled back: the command was interrupted")
+			p.Host.Await("the service is gone", func() bool { _, err := p.Host.Server.Store.State().App("db2"); return err != nil })
+		})
+	}
 }
 
 func TestAMoveThatCannotFinishIsRolledBack(t *testing.T) {
