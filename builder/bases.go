@@ -183,8 +183,9 @@ func (j *job) isClosed(ctx context.Context, ref string) bool {
 // fetchBase makes sure that the engine has a base image that the app may use. One from a registry is pulled again
 // after baseAge, or on request; one that was built or loaded locally is never replaced.
 func (j *job) fetchBase(ctx context.Context, ref string) (detect.ImageFacts, error) {
-	if facts, ok := j.fetched[ref]; ok {
-		return facts, nil
+	if _, ok := j.fetched[ref]; ok {
+		facts, _, err := j.describe(ctx, ref)
+		return facts, err
 	}
 	facts, err := j.renewBase(ctx, ref)
 	if err == nil {
@@ -194,9 +195,9 @@ func (j *job) fetchBase(ctx context.Context, ref string) (detect.ImageFacts, err
 	return facts, err
 }
 
-// describe is engine.facts, but does not ask again about an image that the build has fetched.
+// describe is engine.facts, but does not ask again about an image that the build has fetched since its last pull.
 func (j *job) describe(ctx context.Context, ref string) (facts detect.ImageFacts, ok bool, err error) {
-	if facts, ok := j.fetched[ref]; ok {
+	if facts := j.fetched[ref]; facts.ID != "" {
 		return facts, true, nil
 	}
 	return j.b.engine.facts(ctx, ref)

@@ -95,7 +95,7 @@ type job struct {
 	site      bool                 // the image serves the files that the build of a detected app made
 	bases     []cluster.Base
 	triggers  []string                     // ONBUILD instructions of the images that the build uses
-	fetched   map[string]detect.ImageFacts // the results of fetchBase
+	fetched   map[string]detect.ImageFacts // the results of fetchBase; a pull empties them
 	phases    map[string]time.Duration
 	tree      *os.Root // the whole source; nil before plan
 	workspace *os.Root // nil unless the context is a workspace above the app's folder

@@ -161,6 +161,9 @@ func (j *job) pull(ctx context.Context, ref, arch, usableBefore string) (detect.
 		return detect.ImageFacts{}, err
 	}
 	err = j.pullWithLogin(ctx, ref, arch)
+	for name := range j.fetched { // this pull, or another build meanwhile, may have moved a tag
+		j.fetched[name] = detect.ImageFacts{}
+	}
 	if failed, ok := errors.AsType[*pullError](err); ok {
 		undo()
 		if arch == "" {
