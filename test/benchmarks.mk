@@ -14,6 +14,9 @@ bench-router: ## the router beside HAProxy, nginx and Caddy, in front of the sam
 	go test -run xxx -bench . -benchtime 2s ./router/...
 	go test -run xxx -bench Tunnel -benchtime 2s ./agent/tunnel
 
+bench-start: build ## the start of the CLI, beside that of the docker command
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -run BenchStart -v ./test/e2e
+
 bench-deploy: build ## what people wait for and what an idle host costs, beside the same by hand
 	go test -run xxx -bench 'Propose|Raw' -benchtime 2s ./store
 	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 20m -run BenchDeploy -v ./test/e2e

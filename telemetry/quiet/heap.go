@@ -13,6 +13,13 @@ const startPercent = 400
 // postponeCollection delays the first garbage collection, unless GOGC is set. Later ones have the usual pace.
 func postponeCollection() {
 	if os.Getenv("GOGC") == "" {
-		runtime.AddCleanup(new(*byte), func(percent int) { debug.SetGCPercent(percent) }, debug.SetGCPercent(startPercent))
+		runtime.AddCleanup(new(*byte), restorePercent, debug.SetGCPercent(startPercent))
+	}
+}
+
+// restorePercent ends startPercent, unless the program has chosen another value meanwhile.
+func restorePercent(percent int) {
+	if chosen := debug.SetGCPercent(percent); chosen != startPercent {
+		debug.SetGCPercent(chosen)
 	}
 }
