@@ -304,7 +304,7 @@ type LogSource string
 // The sources of logs.
 const (
 	LogSourceApp      LogSource = "app"      // a replica
-	LogSourceRouter   LogSource = "router"   // one line for each request
+	LogSourceRouter   LogSource = "router"   // one line for each request, or a sample of a very busy app's
 	LogSourceBuild    LogSource = "build"    // a build or a release command
 	LogSourcePlatform LogSource = "platform" // actions of the cluster
 	LogSourceAudit    LogSource = "audit"    // the audit log

@@ -21,7 +21,7 @@ const (
 type requestLog struct {
 	mu    sync.Mutex
 	lines []logline.Entry
-	// Errors are sampled apart from other requests, so that rare ones are all logged.
+	// Lines of the level error are sampled apart from others, so that rare ones are all logged.
 	errors, others sampler
 	noticed        time.Time // of the last notice
 	left           int       // requests dropped since the last notice
