@@ -15,6 +15,8 @@ import (
 const (
 	floodClients = 6000
 	floodTime    = 15 * time.Second // longer than the router's limits for a handshake and for a request head
+	// floodPause is the time between the handshake and the first request of every tenth client, as in a connection pool.
+	floodPause = 11 * time.Second
 )
 
 // compareFlood connects all clients at once to an app that takes 1 s, and each repeats its request without a pause.
@@ -24,9 +26,13 @@ func compareFlood(table io.Writer, proxies []*proxy, _ options) (err error) {
 	for _, p := range proxies {
 		f := flood{proxy: p, end: time.Now().Add(floodTime), took: map[string][]time.Duration{}}
 		var all sync.WaitGroup
-		all.Go(func() { f.repeat(otherHost, "/slow?for=10ms", http.StatusOK) })
-		for range floodClients {
-			all.Go(func() { f.repeat(appHost, "/slow?for=1s", http.StatusOK, http.StatusServiceUnavailable) })
+		all.Go(func() { f.repeat(otherHost, "/slow?for=10ms", 0, http.StatusOK) })
+		for i := range floodClients {
+			var pause time.Duration
+			if i%10 == 0 {
+				pause = floodPause
+			}
+			all.Go(func() { f.repeat(appHost, "/slow?for=1s", pause, http.StatusOK, http.StatusServiceUnavailable) })
 		}
 		all.Wait()
 		for _, outcome := range slices.Sorted(maps.Keys(f.took)) {
@@ -49,8 +55,8 @@ type flood struct {
 	failed bool
 }
 
-// repeat is one client. It leaves when its connection fails.
-func (f *flood) repeat(host, path string, expected ...int) {
+// repeat is one client, which pauses after it has connected. It leaves when its connection fails.
+func (f *flood) repeat(host, path string, pause time.Duration, expected ...int) {
 	began := time.Now()
 	record := func(status int, step string, err error) {
 		outcome := fmt.Sprint(host, " ", status)
@@ -69,6 +75,8 @@ func (f *flood) repeat(host, path string, expected ...int) {
 		return
 	}
 	defer func() { _ = c.Close() }()
+	time.Sleep(pause)
+	began = began.Add(pause)
 	for err == nil && began.Before(f.end) {
 		var status int
 		status, err = c.get(path, "")
