@@ -18,6 +18,9 @@ import (
 // projectFlag returns --project, with the short form -p unless the verb uses that itself.
 func (v *Verb) projectFlag() cli.Flag {
 	flag := &cli.StringFlag{Name: "project", Usage: "`NAME`: a project instead of an app"}
+	if v.Needs < NeedsApp && !v.AllApps {
+		flag.Usage = "`NAME`: the project to work in"
+	}
 	if !slices.ContainsFunc(v.Flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), "p") }) {
 		flag.Aliases = []string{"p"}
 	}

@@ -147,8 +147,20 @@ func makeService(ctx context.Context, in *command.Invocation, wish api.CreateSer
 		return in.Report(d.Result, time.Since(began))
 	}
 	in.Out.Done("%s is ready  %s", in.App, in.Out.OutStyle.Dim(format.Elapsed(time.Since(began))))
-	in.Out.Next("paas links add APP " + string(in.App))
+	in.Out.Next(nextForService(ctx, in, wish)...)
 	return nil
+}
+
+// nextForService returns the commands that usually follow the creation of a service.
+func nextForService(ctx context.Context, in *command.Invocation, wish api.CreateService) []string {
+	next := []string{"paas links add APP " + string(wish.Name)}
+	if wish.From == "" || wish.InProject != "" {
+		return next
+	}
+	if source, err := in.Client.App(ctx, wish.From); err == nil && source.Project != nil { // it may be destroyed
+		next = append(next, fmt.Sprintf("paas projects add %s %s", source.Project.Name, wish.Name))
+	}
+	return next
 }
 
 func listServices(ctx context.Context, in *command.Invocation) error {
