@@ -126,7 +126,7 @@ func (l *requestLog) take() []logline.Entry {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if now := time.Now(); l.left > 0 && now.Sub(l.noticed) >= time.Second {
-		text := "… " + strconv.Itoa(l.left) + " requests not logged: more than " + strconv.Itoa(completeRate) + " per second"
+		text := "… " + strconv.Itoa(l.left) + " requests not logged: above " + strconv.Itoa(completeRate) + " per second, the log is a sample"
 		l.lines = append(l.lines, logline.Entry{At: now.UnixNano(), Text: text,
 			Fields: []string{"level", "warn", "left_out", strconv.Itoa(l.left)}})
 		l.left, l.noticed = 0, now

@@ -11,7 +11,7 @@ import (
 	"github.com/docker/docker/api/types/network"
 )
 
-// Docker 20.10 answers with 403 if the network has endpoints, and also if it has only miscounted them.
+// Docker 20.10 responds with 403 if the network has endpoints, and also if it has only miscounted them.
 func TestOnlyANetworkWithoutContainersIsStuck(t *testing.T) {
 	const id = "0123456789abcdef"
 	for stuck, containers := range map[bool]map[string]network.EndpointResource{true: nil, false: {"c1": {}}} {

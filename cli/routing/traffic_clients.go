@@ -23,7 +23,7 @@ const clientsShown = 20
 
 func clientsVerb() *command.Verb {
 	return &command.Verb{Name: "clients", Summary: "list the clients with the most requests", Needs: command.NeedsApp, Run: listClients,
-		About: "The numbers come from the request log, which samples very busy apps.",
+		About: "The numbers come from the request log. Above 1,000 requests per second, they are estimates.",
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "agents", Usage: "group by user agent instead of IP address"},
 			&cli.StringFlag{Name: "since", Usage: "`TIME`: start of the time range, such as 24h or 2026-01-02", Value: "1h"},
