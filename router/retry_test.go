@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -43,10 +44,13 @@ func newMortal(t *testing.T, id cluster.AllocationID, protocol cluster.Protocol)
 	s.Config.Protocols = new(http.Protocols)
 	s.Config.Protocols.SetHTTP1(protocol != cluster.ProtocolH2C)
 	s.Config.Protocols.SetUnencryptedHTTP2(protocol == cluster.ProtocolH2C)
-	conns := make(chan net.Conn, 100)
+	var mu sync.Mutex
+	var conns []net.Conn
 	s.Config.ConnState = func(c net.Conn, state http.ConnState) {
 		if state == http.StateNew {
-			conns <- c
+			mu.Lock()
+			defer mu.Unlock()
+			conns = append(conns, c)
 		}
 	}
 	s.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
@@ -56,9 +60,12 @@ func newMortal(t *testing.T, id cluster.AllocationID, protocol cluster.Protocol)
 			_ = s.Config.Close()
 		case "/break":
 			m.hits.Add(1)
-			for len(conns) > 0 {
-				_ = (<-conns).Close()
+			mu.Lock() // connections that are accepted from now on belong to other processes
+			defer mu.Unlock()
+			for _, c := range conns {
+				_ = c.Close()
 			}
+			conns = nil
 		}
 		_, _ = io.WriteString(w, "x")
 	})
