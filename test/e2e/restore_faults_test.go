@@ -65,6 +65,32 @@ services:
 	h.serves(url, "damaged")
 }
 
+// TestFaultRestoreIntoAProject puts one copy into its project with --project, and another with the suggested command.
+func TestFaultRestoreIntoAProject(t *testing.T) {
+	h := newServiceHost(t)
+	defer h.logsIfFailed("shop-db")
+	h.write(h.home, "compose.yaml", "name: shop\nservices:\n  db: {image: \"postgres:17\", x-paas: {managed: {plan: tiny}}}\n")
+	h.must(h.home, "apply", "--yes")
+	h.sql("shop-db", "create table t as select 'good' v")
+	h.must(h.home, "databases", "backup", "shop-db")
+	h.fails("omit --project", "databases", "restore", "shop-db", "--in-place", "--yes", "--project", "shop")
+
+	_, said, code := h.paas(h.home, "databases", "restore", "shop-db", "inside", "--project", "shop")
+	if code != 0 || strings.Contains(said, "paas projects add") {
+		t.Errorf("a restore into the project: exit %d\n%s", code, said)
+	}
+	const suggested = "projects add shop outside"
+	_, said, _ = h.paas(h.home, "databases", "restore", "shop-db", "outside")
+	contains(t, "a restore without a project", said, "paas "+suggested)
+	h.must(h.home, strings.Fields(suggested)...)
+
+	h.must(h.home, "apply", "--yes") // the file names neither copy
+	for _, name := range []string{"inside", "outside"} {
+		contains(t, "the project's replicas", h.must(h.home, "ps", "--project", "shop"), name)
+		contains(t, name, h.sql(name, "select v from t"), "good")
+	}
+}
+
 // TestFaultRestoreInPlaceWithAStandby requires that the standby has the restored data, also after an undo.
 func TestFaultRestoreInPlaceWithAStandby(t *testing.T) {
 	f := newFleet(t, plan{kind: "inplace", servers: 1, agents: 1})
