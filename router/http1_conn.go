@@ -117,7 +117,7 @@ func (s *http1Conn) close() {
 func (s *http1Conn) serveAll() {
 	defer s.r.recoverPanic(s.conn)
 	wait := s.r.limits.Header
-	if s.secure { // browsers and connection pools make handshakes in advance
+	if s.sni != "" { // browsers and connection pools make handshakes in advance
 		wait = s.r.limits.KeepAlive
 	}
 	for ; s.next(wait) && s.exchange(); wait = s.r.limits.KeepAlive {

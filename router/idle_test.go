@@ -74,9 +74,12 @@ func serveBubble(t *testing.T, h http.Handler, test func(*testing.T, *bubble)) {
 	b.r.replicas.CloseIdle()
 }
 
-func (b *bubble) connect() net.Conn {
+func (b *bubble) connect() net.Conn { return b.connectTo("a.localhost") }
+
+// connectTo is a connection whose handshake named sni.
+func (b *bubble) connectTo(sni string) net.Conn {
 	client, server := net.Pipe()
-	go b.r.serveSecure(server, "a.localhost")
+	go b.r.serveSecure(server, sni)
 	b.clients = append(b.clients, client)
 	return client
 }

@@ -11,7 +11,7 @@ import (
 // in brackets; none can be switched off.
 type Limits struct {
 	Handshake   time.Duration // TLS handshake, a missing certificate's issue included (10 s; see handshakeStretch)
-	Header      time.Duration // request head, from its first byte or the start of a plain connection (10 s)
+	Header      time.Duration // request head, from its first byte or the start of a connection without SNI (10 s)
 	HeaderBytes int           // request head (32 KiB)
 	// InFlight is how many requests of one app may be in flight, including those that wait for a replica. Further ones
 	// get 503 (4,096; see InFlightFor).

@@ -32,6 +32,8 @@ func TestSlowHeadsAreCut(t *testing.T) {
 	inBubble(t, say("x"), func(t *testing.T, b *bubble) {
 		took, _ := ended(b.connectPlain())
 		between(t, "silent connection closed", took, 9*time.Second, 11*time.Second)
+		took, _ = ended(b.connectTo(""))
+		between(t, "silent TLS connection without SNI closed", took, 9*time.Second, 11*time.Second)
 		took, _ = ended(b.connect())
 		between(t, "unused TLS connection closed", took, 59*time.Second, 61*time.Second)
 
