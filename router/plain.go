@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"paas/cluster"
-	"paas/internal/issuance"
+	"paas/internal/issuance/proof"
 	"paas/router/wire"
 )
 
@@ -19,7 +19,7 @@ func (s *http1Conn) local() http.Handler {
 	switch {
 	case !s.secure && !s.allowsPlain():
 		return redirectHandler{s.r}
-	case bytes.HasPrefix(s.head.Target, []byte(issuance.ChallengePath)):
+	case bytes.HasPrefix(s.head.Target, []byte(proof.ChallengePath)):
 		return http.HandlerFunc(s.r.serveChallenge)
 	}
 	return nil

@@ -15,7 +15,7 @@ import (
 	"paas/api/rest"
 	"paas/cli/display"
 	"paas/cluster"
-	"paas/internal/issuance"
+	"paas/internal/issuance/proof"
 )
 
 const requestTime = 10 * time.Second
@@ -68,7 +68,7 @@ func (s Site) CheckDomain(ctx context.Context) display.Finding {
 func (s Site) request(ctx context.Context, scheme, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
-	path, want := issuance.NewProbe(s.Cluster, string(s.Domain))
+	path, want := proof.New(s.Cluster, string(s.Domain))
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+address+path, nil)
 	if err != nil {
 		return err

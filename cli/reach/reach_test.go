@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/internal/issuance"
+	"paas/internal/issuance/proof"
 )
 
 func TestOnlyARouterOfTheClusterPasses(t *testing.T) {
-	router := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { issuance.ServeProbe(w, r, "ours", r.Host) })
+	router := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { proof.Serve(w, r, "ours", r.Host) })
 	port := func(s *httptest.Server) int {
 		t.Cleanup(s.Close)
 		return s.Listener.Addr().(*net.TCPAddr).Port

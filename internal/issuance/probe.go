@@ -2,10 +2,7 @@ package issuance
 
 import (
 	"context"
-	"crypto/rand"
-	"crypto/sha256"
 	"crypto/tls"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +14,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/hostnet"
+	"paas/internal/issuance/proof"
 )
 
 // Verdict is the result of checking where a host name points.
@@ -44,10 +42,6 @@ type Finding struct {
 }
 
 const (
-	// ChallengePath is the path prefix of ACME challenges. Proxies and CDNs let it through, so probes use it too.
-	ChallengePath = "/.well-known/acme-challenge/"
-	probePath     = ChallengePath + "paas-"
-	nonceLen      = 26
 	// maxProbed limits the addresses of a name that are probed.
 	maxProbed    = 4
 	dialTimeout  = 3 * time.Second
@@ -61,31 +55,6 @@ type Prober struct {
 	Resolver string
 	Lookup   func(ctx context.Context, host string) ([]netip.Addr, error)
 	Dial     func(ctx context.Context, network, address string) (net.Conn, error)
-}
-
-// probeResponse returns the response that proves that a router belongs to the cluster, without revealing the cluster's
-// ID.
-func probeResponse(id cluster.ClusterID, host, nonce string) string {
-	sum := sha256.Sum256([]byte("paas leads here\n" + string(id) + "\n" + host + "\n" + nonce))
-	return hex.EncodeToString(sum[:])
-}
-
-// NewProbe returns a path to request at host, and the body with which only a router of the cluster responds.
-func NewProbe(id cluster.ClusterID, host string) (path, response string) {
-	nonce := rand.Text()
-	return probePath + nonce, probeResponse(id, host, nonce)
-}
-
-// ServeProbe responds to a Prober's probe for host, and reports whether req was a probe.
-func ServeProbe(w http.ResponseWriter, req *http.Request, id cluster.ClusterID, host string) bool {
-	nonce, ok := strings.CutPrefix(req.URL.Path, probePath)
-	if !ok || len(nonce) != nonceLen || id == "" {
-		return false
-	}
-	w.Header().Set("Content-Type", "text/plain")
-	w.Header().Set("Cache-Control", "no-store")
-	_, _ = io.WriteString(w, probeResponse(id, host, nonce)) // the prober retries
-	return true
 }
 
 // Resolve returns the addresses of host.
@@ -205,7 +174,7 @@ func (a Prober) probeScheme(ctx context.Context, scheme, host string, ip netip.A
 		}
 		return nil
 	}}
-	path, want := NewProbe(a.Cluster, host)
+	path, want := proof.New(a.Cluster, host)
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+host+path, nil)
 	if err != nil {
 		return Unclear

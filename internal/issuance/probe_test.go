@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/internal/issuance/proof"
 )
 
 const ours = cluster.ClusterID("0123456789abcdef")
@@ -43,11 +44,11 @@ func (w world) asker() Prober {
 
 func TestProbeVerdicts(t *testing.T) {
 	router := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !ServeProbe(w, r, ours, r.Host) {
+		if !proof.Serve(w, r, ours, r.Host) {
 			t.Errorf("not answered: %s", r.URL)
 		}
 	})
-	another := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { ServeProbe(w, r, "fedcba9876543210", r.Host) })
+	another := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { proof.Serve(w, r, "fedcba9876543210", r.Host) })
 	toHTTPS := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, "https://"+r.Host+r.URL.Path, http.StatusMovedPermanently)
 	})

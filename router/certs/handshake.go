@@ -13,7 +13,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/internal/issuance"
+	"paas/internal/issuance/proof"
 )
 
 // GetCertificate returns the certificate for a handshake. It returns nil, nil to make crypto/tls send
@@ -79,7 +79,7 @@ func (c *Manager) ServeChallenge(w http.ResponseWriter, req *http.Request, host 
 	if !certmagic.LooksLikeHTTPChallenge(req) {
 		return false
 	}
-	if issuance.ServeProbe(w, req, c.ACME().Cluster, host) {
+	if proof.Serve(w, req, c.ACME().Cluster, host) {
 		return true
 	}
 	s := c.signers.Load()
