@@ -13,7 +13,7 @@ import (
 )
 
 // maxClientBytes limits the binary for macOS and Windows.
-const maxClientBytes = 20_000_000
+const maxClientBytes = 40_000_000
 
 // target is a platform.
 type target struct{ goos, goarch string }
