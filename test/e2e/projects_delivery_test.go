@@ -95,13 +95,14 @@ func (j *projectJourney) open(environment, entry string) {
 func (j *projectJourney) openDatabase(environment, entry string) {
 	j.t.Helper()
 	j.open(environment, "Overview")
-	j.click(`//*[@id="graph"]`, "db")
+	j.click(`//*[@id="graph"]/*[name()="svg"]`, "db") // the list for phones has the same link
 	j.click(`//*[@id="rail"]`, entry)
 }
 
 func (j *projectJourney) sql(environment, statement, want string) {
 	j.t.Helper()
-	j.openDatabase(environment, "Console")
+	j.openDatabase(environment, "Data")
+	j.click("//main", "Console")
 	j.b.shows("app=", 20*time.Second)
 	j.b.do(10*time.Second, chromedp.SendKeys(chromedp.CSS("#term-input"), statement+"\r"))
 	j.b.shows(want, 20*time.Second)
@@ -136,7 +137,8 @@ func TestAProjectFromGitByClickingAlone(t *testing.T) {
 	d := &delivery{gitea: gitea.Start(t), host: newServiceHost(t)}
 	d.team = d.gitea.User("team")
 	j := &projectJourney{delivery: d, b: newTab(t, browser.HeadlessShell), repo: d.team.Repo("store")}
-	j.b.do(20*time.Second, chromedp.Navigate(strings.TrimSpace(d.must(d.home, "open", "--dashboard", "--print"))))
+	j.b.do(20*time.Second, chromedp.EmulateViewport(1280, 900),
+		chromedp.Navigate(strings.TrimSpace(d.must(d.home, "open", "--dashboard", "--print"))))
 	j.click("//main", "Later")
 	for _, step := range []struct {
 		name string
