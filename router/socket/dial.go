@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -22,30 +23,45 @@ const portAttempts = 4
 // half is taken, each connection costs a search of milliseconds. So Dial names a port of the other half. The kernel reuses such
 // a port at once, and its own half stays free for other programs.
 func Dial(ctx context.Context, address string) (*net.TCPConn, error) {
-	return spareRange().dial(ctx, address)
+	return sparePorts().dial(ctx, address)
 }
 
-// portRange holds every second port from first. The zero value is empty.
-type portRange struct{ first, count int }
+// portSet lists local ports.
+type portSet []uint16
 
-var spareRange = sync.OnceValue(func() portRange {
-	ports, _ := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range") // without the files, the kernel chooses
+var sparePorts = sync.OnceValue(func() portSet {
+	ephemeral, _ := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range") // without the files, the kernel chooses
 	reserved, _ := os.ReadFile("/proc/sys/net/ipv4/ip_local_reserved_ports")
-	return parseSpareRange(string(ports), string(reserved))
+	return parseSparePorts(string(ephemeral), string(reserved))
 })
 
-// parseSpareRange returns the ephemeral ports that connect takes last. It is empty if the host reserves ports.
-func parseSpareRange(ports, reserved string) portRange {
+// parseSparePorts returns the ephemeral ports that connect takes last, without the reserved ones. These are a list such as
+// "8080,9000-9009". The result is empty if either text is malformed.
+func parseSparePorts(ephemeral, reserved string) portSet {
 	var low, high int
-	if _, err := fmt.Sscan(ports, &low, &high); err != nil || strings.TrimSpace(reserved) != "" {
-		return portRange{}
+	if _, err := fmt.Sscan(ephemeral, &low, &high); err != nil {
+		return nil
 	}
-	return portRange{first: low + 1, count: (high - low + 1) / 2}
+	var ports portSet
+	for port := low + 1; port <= high; port += 2 {
+		ports = append(ports, uint16(port))
+	}
+	for span := range strings.FieldsSeq(strings.ReplaceAll(reserved, ",", " ")) {
+		var first, last uint16
+		switch n, _ := fmt.Sscanf(span, "%d-%d", &first, &last); n {
+		case 0:
+			return nil
+		case 1:
+			last = first
+		}
+		ports = slices.DeleteFunc(ports, func(port uint16) bool { return first <= port && port <= last })
+	}
+	return ports
 }
 
-func (r portRange) dial(ctx context.Context, address string) (*net.TCPConn, error) {
-	for range min(portAttempts, r.count) {
-		port := r.first + 2*rand.N(r.count)
+func (s portSet) dial(ctx context.Context, address string) (*net.TCPConn, error) {
+	for range min(portAttempts, len(s)) {
+		port := int(s[rand.N(len(s))])
 		if strings.HasSuffix(address, ":"+strconv.Itoa(port)) { // on loopback, the socket could connect to itself
 			continue
 		}

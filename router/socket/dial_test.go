@@ -4,6 +4,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"slices"
 	"testing"
 
 	"paas/internal/testutil/heldport"
@@ -11,16 +12,18 @@ import (
 
 func TestSparePortsAreThoseThatConnectTakesLast(t *testing.T) {
 	for _, c := range []struct {
-		ports, reserved string
-		want            portRange
+		ephemeral, reserved string
+		want                portSet
 	}{
-		{"32768\t60999\n", "\n", portRange{32769, 14116}},
-		{"1025\t1029\n", "", portRange{1026, 2}},
-		{"32768\t60999\n", "40001\n", portRange{}},
-		{"", "", portRange{}},
+		{"32768\t32773\n", "\n", portSet{32769, 32771, 32773}},
+		{"1025\t1029\n", "", portSet{1026, 1028}},
+		{"65532\t65535\n", "", portSet{65533, 65535}},
+		{"40000\t40011\n", "80,40001,40004-40007\n", portSet{40003, 40009, 40011}},
+		{"40000\t40011\n", "all\n", nil},
+		{"", "", nil},
 	} {
-		if got := parseSpareRange(c.ports, c.reserved); got != c.want {
-			t.Errorf("%q without %q: %v, want %v", c.ports, c.reserved, got, c.want)
+		if got := parseSparePorts(c.ephemeral, c.reserved); !slices.Equal(got, c.want) {
+			t.Errorf("%q without %q: %v, want %v", c.ephemeral, c.reserved, got, c.want)
 		}
 	}
 }
@@ -31,17 +34,17 @@ func TestDialReusesAPortInTimeWaitButNoOpenOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	only := portRange{first: int(netip.MustParseAddrPort(heldport.Address(t)).Port()), count: 1}
-	connect := func() (client *net.TCPConn, server net.Conn, port int) {
+	only := netip.MustParseAddrPort(heldport.Address(t)).Port()
+	connect := func() (client *net.TCPConn, server net.Conn, port uint16) {
 		t.Helper()
-		client, err := only.dial(t.Context(), l.Addr().String())
+		client, err := portSet{only}.dial(t.Context(), l.Addr().String())
 		if err == nil {
 			server, err = l.Accept()
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		return client, server, client.LocalAddr().(*net.TCPAddr).Port
+		return client, server, client.LocalAddr().(*net.TCPAddr).AddrPort().Port()
 	}
 	closeFirst := func(client *net.TCPConn, server net.Conn) {
 		_ = client.CloseWrite()
@@ -52,11 +55,11 @@ func TestDialReusesAPortInTimeWaitButNoOpenOne(t *testing.T) {
 	}
 	for round := range 3 {
 		client, server, port := connect()
-		if port != only.first {
-			t.Errorf("round %d: port %d, want %d", round, port, only.first)
+		if port != only {
+			t.Errorf("round %d: port %d, want %d", round, port, only)
 		}
 		second, secondServer, port := connect()
-		if port == only.first {
+		if port == only {
 			t.Errorf("round %d: two connections have port %d", round, port)
 		}
 		closeFirst(second, secondServer)

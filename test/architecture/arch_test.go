@@ -99,7 +99,7 @@ var longFiles = map[string]string{}
 // constantValue knows, "folder.name": reason.
 var variables = map[string]string{
 	"internal/wait.phase":        "set once by main before any loop starts; all loops of a process must share it to wake together",
-	"router/socket.spareRange":   "a setting of the kernel, read once",
+	"router/socket.sparePorts":   "a setting of the kernel, read once",
 	"services.recipes":           "the embedded files, read once",
 	"api/mesh.encMode":           "an immutable CBOR mode; making one per message costs more than the message",
 	"api/mesh.decMode":           "an immutable CBOR mode; making one per message costs more than the message",
