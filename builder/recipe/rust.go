@@ -22,6 +22,7 @@ type rustApp struct {
 	updated  []string // see Recipe.UpdateCrate
 	chain    bool     // the tree has a rust-toolchain file
 	offline  bool     // sqlx checks queries against the metadata in the tree
+	tuned    bool     // the app sets how release builds are optimized
 	called   string   // the folder from which the app's own commands start programs
 	headers  []string
 	folders  []string
@@ -58,7 +59,11 @@ var rustTools = []struct{ crate, tool string }{{"prost-build", "protobuf-compile
 // rustFolders are folders that web frameworks read at run time.
 var rustFolders = []string{"assets", "config", "dist", "migrations", "public", "static", "templates"}
 
-var builtRustRE = cluster.Pattern(`(\./)?target/release/`)
+var (
+	builtRustRE = cluster.Pattern(`(\./)?target/release/`)
+	// tunedRustRE matches the settings of Cargo that incremental compilation would override or gain nothing from.
+	tunedRustRE = cluster.Pattern(`\b(incremental|codegen-units|lto)\b`)
+)
 
 func planRust(src source) (*Recipe, error) {
 	m, err := readCargo(src, ".")
@@ -71,6 +76,7 @@ func planRust(src source) (*Recipe, error) {
 	}
 	r := &rustApp{lock: lock, offline: detect.IsDir(src, ".sqlx"), called: src.commandFolder(builtRustRE()),
 		chain: detect.Exists(src, "rust-toolchain.toml") || detect.Exists(src, "rust-toolchain")}
+	r.tuned = tunedRustRE().MatchString(src.text("Cargo.toml") + src.text(".cargo/config.toml") + src.text(".cargo/config"))
 	if lock == "" {
 		r.notes = append(r.notes, "no Cargo.lock: versions may differ between builds")
 	}
@@ -265,6 +271,9 @@ func (r *rustApp) write(d *dockerfile) {
 	if r.chain {
 		d.line("COPY rust-toolchai[n] rust-toolchain.tom[l] ./")
 		d.run(quiet("Installing Rust", "rustup toolchain install"))
+	}
+	if !r.tuned && !d.Classic { // incremental builds default to 256 codegen units, which optimize less than the usual 16
+		d.line("ENV CARGO_PROFILE_RELEASE_INCREMENTAL=true CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16")
 	}
 	d.line("COPY . .")
 	d.runBuildCommand()

@@ -28,3 +28,18 @@ func TestRustRefusals(t *testing.T) {
 			"src/bin/b/main.rs": ""}, []string{"a, b", "paas apps update --command 'a'"}},
 	})
 }
+
+func TestRustCompilesIncrementallyUnlessTheAppTunesItsProfile(t *testing.T) {
+	const incremental = "CARGO_PROFILE_RELEASE_INCREMENTAL=true CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16"
+	with := func(file, text string) tree {
+		files := tree{"Cargo.toml": "[package]\nname = \"shop\"\n", "src/main.rs": "fn main() {}"}
+		files[file] += text
+		return files
+	}
+	checkPlans(t, map[string]planned{
+		"default profile": {with("Cargo.toml", "[profile.release]\nstrip = true\n"), []string{incremental}},
+		"LTO":             {with("Cargo.toml", "[profile.release]\nlto = true\n"), []string{"!CARGO_PROFILE"}},
+		"one unit":        {with("Cargo.toml", "[profile.release]\ncodegen-units = 1\n"), []string{"!CARGO_PROFILE"}},
+		"turned off":      {with(".cargo/config.toml", "[build]\nincremental = false\n"), []string{"!CARGO_PROFILE"}},
+	})
+}
