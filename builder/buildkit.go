@@ -130,6 +130,9 @@ func (e *engine) solve(ctx context.Context, s buildSpec, id, sessionID string, o
 	if o.NetworkMode == "bridge" {
 		o.NetworkMode = "default"
 	}
+	if e.containerd.Load() { // it compresses each new layer on one CPU, which at gzip's default level can take longer than the build
+		o.Outputs = []build.ImageBuildOutput{{Type: "moby", Attrs: map[string]string{"compression-level": "1"}}}
+	}
 	resp, err := e.client().ImageBuild(ctx, nil, o)
 	if err != nil {
 		return "", refused("start the build", err)

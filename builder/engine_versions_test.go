@@ -201,3 +201,38 @@ func TestEngineWithoutSessionsIsNamed(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// Only containerd's store compresses layers during a build.
+func TestBuildAsksContainerdForFastCompression(t *testing.T) {
+	fake := &fakeEngine{t: t}
+	requested := make(chan string, 1)
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/build") {
+			requested <- r.URL.Query().Get("outputs")
+		}
+		fake.ServeHTTP(w, r)
+	}))
+	defer srv.Close()
+	t.Setenv("DOCKER_HOST", strings.Replace(srv.URL, "http", "tcp", 1))
+	e, err := newEngine()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, engine := range engineVersions {
+		fake.now.Store(&engine)
+		if _, err := e.negotiate(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if _, _, err := e.inspect(t.Context(), "busybox"); err != nil {
+			t.Fatal(err)
+		}
+		_, _ = e.solve(t.Context(), buildSpec{}, "build", "session", nil) // this engine refuses builds
+		want := ""
+		if engine.image == containerdImage {
+			want = `[{"Type":"moby","Attrs":{"compression-level":"1"}}]`
+		}
+		if got := <-requested; got != want {
+			t.Errorf("Docker %s: outputs %q, want %q", engine.version, got, want)
+		}
+	}
+}
