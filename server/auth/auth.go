@@ -106,7 +106,7 @@ func parents(st *cluster.State) (all map[cluster.AppName]cluster.AppName) {
 }
 
 // creditedName returns the name under which a token without a user acts. A session is named after its browser, which
-// identifies nobody, so it acts as whoever made its login link.
+// does not identify a user, so it takes the name of the creator of its login link.
 func creditedName(t *cluster.Token) string {
 	if t.Session && t.User == "" {
 		return cmp.Or(t.CreatedBy, t.Name)
