@@ -30,10 +30,28 @@ func Dial(ctx context.Context, address string) (*net.TCPConn, error) {
 type portSet []uint16
 
 var sparePorts = sync.OnceValue(func() portSet {
-	ephemeral, _ := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range") // without the files, the kernel chooses
-	reserved, _ := os.ReadFile("/proc/sys/net/ipv4/ip_local_reserved_ports")
-	return parseSparePorts(string(ephemeral), string(reserved))
+	ephemeral, err := readSysctl("/proc/sys/net/ipv4/ip_local_port_range")
+	if err != nil {
+		return nil // the kernel chooses
+	}
+	reserved, err := readSysctl("/proc/sys/net/ipv4/ip_local_reserved_ports")
+	if err != nil {
+		return nil
+	}
+	return parseSparePorts(ephemeral, reserved)
 })
+
+// readSysctl uses a single read, because the kernel ends the list of reserved ports after the first one.
+func readSysctl(path string) (string, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	text := make([]byte, 256<<10) // more than the longest list of ports
+	n, err := f.Read(text)
+	return string(text[:n]), err
+}
 
 // parseSparePorts returns the ephemeral ports that connect takes last, without the reserved ones. These are a list such as
 // "8080,9000-9009". The result is empty if either text is malformed.

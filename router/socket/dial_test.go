@@ -66,3 +66,9 @@ func TestDialReusesAPortInTimeWaitButNoOpenOne(t *testing.T) {
 		closeFirst(client, server)
 	}
 }
+
+func TestThisHostHasSparePorts(t *testing.T) {
+	if len(sparePorts()) == 0 {
+		t.Error("no spare ports: the kernel's settings could not be read")
+	}
+}
