@@ -210,7 +210,7 @@ func (st *stream) fetch(bare bool) (a reply, refused bool) {
 	r, ex := st.conn.r, &st.ex
 	if f, ok := st.admit(); !ok {
 		r.lend.Put(st.out)
-		if bare { // an unread body would hold the flow-control window of the connection
+		if bare || ex.upgrade { // an unread body would hold the flow-control window of the connection
 			r.paceRefusal(ex, f)
 		}
 		return nil, st.refuse(f)

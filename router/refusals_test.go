@@ -2,7 +2,10 @@ package router
 
 import (
 	"bufio"
+	"context"
+	"crypto/tls"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -10,6 +13,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"golang.org/x/net/http2"
 
 	"paas/cluster"
 )
@@ -63,6 +68,34 @@ func TestRateLimitedStreamsWaitUnlessTheyUpload(t *testing.T) {
 		}
 		if status, _ := get(t, client, "https://a.localhost/"); status != http.StatusTooManyRequests || time.Since(began) != refusalDelay {
 			t.Errorf("GET: %d after %v, want 429 after %v", status, time.Since(began), refusalDelay)
+		}
+	})
+}
+
+func TestRateLimitedWebSocketsWaitOverHTTP2(t *testing.T) {
+	inBubble(t, say("x"), func(t *testing.T, b *bubble) {
+		rt := routeTo("a.localhost", cluster.Upstream{Allocation: "a-1", Zone: "a"})
+		rt.Traffic = &cluster.TrafficRules{Rate: cluster.Rate{Requests: 1, Per: time.Hour}}
+		b.r.SetTable(tableOf(2, rt))
+		transport := &http2.Transport{DialTLSContext: func(ctx context.Context, _, _ string, _ *tls.Config) (net.Conn, error) {
+			return b.connect2(ctx)
+		}}
+		defer transport.CloseIdleConnections()
+		client := &http.Client{Transport: transport}
+		for range 1 + promptRefusals {
+			get(t, client, "https://a.localhost/")
+		}
+		messages, _ := io.Pipe()
+		req, _ := http.NewRequest(http.MethodConnect, "https://a.localhost/", messages)
+		req.Header.Set(":protocol", "websocket")
+		began := time.Now()
+		resp, err := client.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = resp.Body.Close()
+		if took := time.Since(began); resp.StatusCode != http.StatusTooManyRequests || took != refusalDelay {
+			t.Errorf("%s after %v, want 429 after %v", resp.Status, took, refusalDelay)
 		}
 	})
 }
