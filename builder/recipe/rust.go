@@ -22,7 +22,6 @@ type rustApp struct {
 	updated  []string // see Recipe.UpdateCrate
 	chain    bool     // the tree has a rust-toolchain file
 	offline  bool     // sqlx checks queries against the metadata in the tree
-	tuned    bool     // the app sets how release builds are optimized
 	called   string   // the folder from which the app's own commands start programs
 	headers  []string
 	folders  []string
@@ -32,6 +31,8 @@ type rustApp struct {
 	start    []string
 	rocket   bool // the app has its own command for Rocket, which listens on localhost by default
 	notes    []string
+	// incremental is set if the compiler may reuse the unchanged parts of the app's crate.
+	incremental bool
 }
 
 // rustProgram is a binary that Cargo builds. pack is its workspace member, or "" for the root package.
@@ -61,8 +62,9 @@ var rustFolders = []string{"assets", "config", "dist", "migrations", "public", "
 
 var (
 	builtRustRE = cluster.Pattern(`(\./)?target/release/`)
-	// tunedRustRE matches the settings of Cargo that incremental compilation would override or gain nothing from.
-	tunedRustRE = cluster.Pattern(`\b(incremental|codegen-units|lto)\b`)
+	// tunedRustRE matches the settings of Cargo that incremental compilation would override or gain nothing from. It also matches
+	// a workspace, because an incremental build inlines less between the app's own crates.
+	tunedRustRE = cluster.Pattern(`\b(incremental|codegen-units|lto)\b|\[workspace\b`)
 )
 
 func planRust(src source) (*Recipe, error) {
@@ -76,7 +78,6 @@ func planRust(src source) (*Recipe, error) {
 	}
 	r := &rustApp{lock: lock, offline: detect.IsDir(src, ".sqlx"), called: src.commandFolder(builtRustRE()),
 		chain: detect.Exists(src, "rust-toolchain.toml") || detect.Exists(src, "rust-toolchain")}
-	r.tuned = tunedRustRE().MatchString(src.text("Cargo.toml") + src.text(".cargo/config.toml") + src.text(".cargo/config"))
 	if lock == "" {
 		r.notes = append(r.notes, "no Cargo.lock: versions may differ between builds")
 	}
@@ -96,6 +97,7 @@ func planRust(src source) (*Recipe, error) {
 	if src.settings.Observed.Adapt {
 		r.findData(src)
 		r.built = src.hasBuildCommand()
+		r.incremental = !tunedRustRE().MatchString(src.text("Cargo.toml") + src.text(".cargo/config.toml") + src.text(".cargo/config"))
 	}
 	if r.built {
 		r.folders = withOutputFolders(src, r.folders)
@@ -272,11 +274,11 @@ func (r *rustApp) write(d *dockerfile) {
 		d.line("COPY rust-toolchai[n] rust-toolchain.tom[l] ./")
 		d.run(quiet("Installing Rust", "rustup toolchain install"))
 	}
-	if !r.tuned && !d.Classic { // incremental builds default to 256 codegen units, which optimize less than the usual 16
-		d.line("ENV CARGO_PROFILE_RELEASE_INCREMENTAL=true CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16")
-	}
 	d.line("COPY . .")
 	d.runBuildCommand()
+	if r.incremental && !d.Classic { // incremental builds default to 256 codegen units, which optimize less than the usual 16
+		d.line("ENV CARGO_PROFILE_RELEASE_INCREMENTAL=true CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16")
+	}
 	d.runWithConfig(r.build(), "/usr/local/cargo/registry", "/usr/local/cargo/git", "/src/target")
 	if r.built {
 		d.run(outputPreparation("", r.folders))

@@ -1,6 +1,10 @@
 package recipe
 
-import "testing"
+import (
+	"testing"
+
+	"paas/cluster"
+)
 
 const cargoLock = "version = 4\n\n[[package]]\nname = \"openssl-sys\"\nversion = \"0.9\"\n\n[[package]]\nname = \"prost-build\"\nversion = \"0.13\"\n"
 
@@ -36,7 +40,9 @@ func TestRustCompilesIncrementallyUnlessTheAppTunesItsProfile(t *testing.T) {
 		files[file] += text
 		return files
 	}
-	checkPlans(t, map[string]planned{
+	checkPlans(t, map[string]planned{"older app": {with("Cargo.toml", ""), []string{"!CARGO_PROFILE"}}})
+	checkPlansWith(t, cluster.ObservedSettings{Adapt: true}, map[string]planned{
+		"workspace":       {with("Cargo.toml", "[workspace]\n"), []string{"!CARGO_PROFILE"}},
 		"default profile": {with("Cargo.toml", "[profile.release]\nstrip = true\n"), []string{incremental}},
 		"LTO":             {with("Cargo.toml", "[profile.release]\nlto = true\n"), []string{"!CARGO_PROFILE"}},
 		"one unit":        {with("Cargo.toml", "[profile.release]\ncodegen-units = 1\n"), []string{"!CARGO_PROFILE"}},
