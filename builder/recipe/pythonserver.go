@@ -67,8 +67,7 @@ func (p *pythonApp) planMissing(src source, packages string) {
 			}
 			p.servers = append(p.servers, m[1])
 			if !hasServerPackage(packages, m[1]) {
-				p.warnings = append(p.warnings, fmt.Sprintf("%s serves the app but is not among its dependencies, so its "+
-					"latest version is installed: add %[1]s to them", m[1]))
+				p.warnings = append(p.warnings, unlistedServerWarning(m[1], command))
 			}
 		}
 	}
@@ -112,4 +111,14 @@ func (p *pythonApp) installServers(d *dockerfile) {
 	if len(commands) > 0 {
 		d.install(minor("Installing "+strings.Join(p.servers, " and "), strings.Join(commands, " && ")), p.tool.registries, p.tool.cache)
 	}
+}
+
+// unlistedServerWarning asks for a server to be added to the dependencies. That ends the threads that paas gives to gunicorn.
+func unlistedServerWarning(server, command string) string {
+	warning := fmt.Sprintf("%s serves the app but is not among its dependencies, so its latest version is installed: "+
+		"add %[1]s to them", server)
+	if strings.Contains(command, gunicornThreads) {
+		warning += ", and keep its threads with the line \"threads = 8\" in gunicorn.conf.py"
+	}
+	return warning
 }

@@ -61,3 +61,19 @@ func TestPsycopgNeedsLibpqUnlessItBringsItsOwn(t *testing.T) {
 		"on Windows": {requiring("psycopg\npsycopg-binary; sys_platform == 'win32'\n"), []string{"libpq5"}},
 	})
 }
+
+// A failed installation starts the search for a version of Python with wheels.
+func TestAnAttemptWithUVIsNamedAndStillAnInstallation(t *testing.T) {
+	s := tryingUV(installation(pipInstall))
+	if want := "Installing dependencies with uv or pip: " + pipInstall; s.Heading() != want || !s.Installs() {
+		t.Errorf("heading %q, installs %t; want %q, true", s.Heading(), s.Installs(), want)
+	}
+}
+
+func TestTheAdviceToListGunicornMentionsItsThreads(t *testing.T) {
+	for command, want := range map[string]bool{gunicorn("app:app", func(string) bool { return false }): true, "gunicorn app:app": false} {
+		if got := unlistedServerWarning("gunicorn", command); strings.Contains(got, "threads = 8") != want {
+			t.Errorf("%s: %s", command, got)
+		}
+	}
+}

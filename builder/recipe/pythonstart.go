@@ -172,12 +172,14 @@ func scriptServer(kind pythonKind, file string) string {
 	return "streamlit run " + file + " --server.port $PORT --server.address 0.0.0.0 --server.headless true"
 }
 
+const gunicornThreads = " --threads 8 --keep-alive 0"
+
 // gunicorn returns the command that serves a WSGI app. An app that does not list gunicorn was developed on a server with
 // threads, and gets them here too. Threaded workers would wait for idle connections before they stop.
 func gunicorn(app string, has func(string) bool) string {
 	command := "gunicorn " + app + " --bind 0.0.0.0:$PORT"
 	if !has("gunicorn") {
-		command += " --threads 8 --keep-alive 0"
+		command += gunicornThreads
 	}
 	return command
 }

@@ -98,7 +98,10 @@ func (d *dockerfile) fromWithPackages(image, name string, packages ...string) {
 	if len(d.system.optional) > 0 {
 		packages = append(packages, ifAvailable(d.system.optional))
 	}
-	if len(packages) > 0 {
+	switch {
+	case slices.Equal(packages, []string{certificates}): // the app has asked for nothing
+		d.run(housekeeping("Installing CA certificates", packagesStep(packages)))
+	case len(packages) > 0:
 		d.run(quietScript("Installing system packages", packagesStep(packages)))
 	}
 }
