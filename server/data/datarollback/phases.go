@@ -71,19 +71,36 @@ func (m *Manager) awaitPhase(ctx context.Context, name cluster.AppName, r *clust
 		err = m.Until(ctx, func(st *cluster.State) (bool, error) { return stopped(st, st.LookupApp(name)), nil })
 		m.markAll(ctx, databasesOf(m.Store.State(), r), lastLogTime) // so that the backups have the last writes too
 	case cluster.DataSwapping:
-		for _, swap := range r.Swaps {
-			err = cmp.Or(err, m.Until(ctx, func(st *cluster.State) (bool, error) { return usersStopped(st, swap.Point), nil }))
-		}
+		err = m.awaitUsersStopped(ctx, r)
 	case cluster.DataOpening:
-		for _, db := range databasesOf(m.Store.State(), r) {
-			err = cmp.Or(err, m.config.Databases.AwaitOpen(ctx, db))
+		err = m.awaitOpen(ctx, databasesOf(m.Store.State(), r))
+		if err == nil {
+			err = m.awaitDependencies(ctx, name, r)
 		}
-		err = cmp.Or(err, m.awaitDependencies(ctx, name, r))
 	default:
 		err = m.awaitStart(ctx, name)
 	}
 	if err != nil {
 		return cmp.Or(context.Cause(ctx), err)
+	}
+	return nil
+}
+
+func (m *Manager) awaitUsersStopped(ctx context.Context, r *cluster.DataRollback) error {
+	for _, swap := range r.Swaps {
+		if err := m.Until(ctx, func(st *cluster.State) (bool, error) { return usersStopped(st, swap.Point), nil }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitOpen returns at the first failure, because the app is down until the rollback is reverted.
+func (m *Manager) awaitOpen(ctx context.Context, databases []*cluster.App) error {
+	for _, db := range databases {
+		if err := m.config.Databases.AwaitOpen(ctx, db); err != nil {
+			return err
+		}
 	}
 	return nil
 }
