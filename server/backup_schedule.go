@@ -181,14 +181,17 @@ func (s *stateBackups) save(ctx context.Context, repository statebackup.Reposito
 	}
 	var lacks error
 	for app := range s.Store.State().RepositoryOwners() {
-		lacks = cmp.Or(lacks, s.git.Sync(ctx, app.Name))
+		syncErr := s.git.Sync(ctx, app.Name)
+		lacks = cmp.Or(lacks, syncErr)
 	}
 	st, err := s.Store.Read(ctx)
 	if err != nil {
 		return err
 	}
 	by, mark := control.Platform(), fingerprint(st)
-	if lacks = cmp.Or(s.addRepositories(ctx, w, st), s.addImages(ctx, w, st), lacks); lacks != nil {
+	repositoriesErr := s.addRepositories(ctx, w, st)
+	imagesErr := s.addImages(ctx, w, st)
+	if lacks = cmp.Or(repositoriesErr, imagesErr, lacks); lacks != nil {
 		if mark = partialBackup + mark; mark == p.newest.Fingerprint && time.Since(p.newest.At).Abs() < statebackup.Every {
 			return lacks
 		}

@@ -115,7 +115,10 @@ func readPort(ctx context.Context, s *session, m *portModel) error {
 
 func deletePort(ctx context.Context, s *session, m portModel) error {
 	p, err := m.parse()
-	if err = cmp.Or(err, readPort(ctx, s, &m)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := readPort(ctx, s, &m); err != nil {
 		return err
 	}
 	return api.ClosePublicPort(ctx, s.Client, m.App, p)

@@ -213,8 +213,8 @@ func (t *term) step(ctx context.Context, stopping, due bool) {
 	}
 	t.settleLease(own, now)
 	a.Routed = t.routed
-	if t.election.blocked {
-		problem = cmp.Or(problem, rivalError(t.rival))
+	if t.election.blocked && problem == nil {
+		problem = rivalError(t.rival)
 	}
 	status := cluster.RouterEntry{Holds: a.Routed, Eligible: own > unfit && !t.election.blocked && !now.Before(t.hookPenalty)}
 	if problem != nil {

@@ -4,7 +4,6 @@ import (
 	"archive/tar"
 	"bufio"
 	"bytes"
-	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"io"
@@ -179,7 +178,9 @@ func (s *sender) finish() error {
 	}
 	err := s.send(increment.Key{}, make([]byte, 2*blockBytes), zeros{}, 0) // the end of a tar
 	use := func(from, count int64) {
-		err = cmp.Or(err, increment.Write(s.out, increment.Record{Kind: increment.Use, M: from, N: count}))
+		if err == nil {
+			err = increment.Write(s.out, increment.Record{Kind: increment.Use, M: from, N: count})
+		}
 	}
 	use(first, folders)
 	slices.Sort(s.files)
@@ -192,5 +193,8 @@ func (s *sender) finish() error {
 		rest = rest[n:]
 	}
 	use(first+folders, int64(len(s.hardLinks))+1)
-	return cmp.Or(err, increment.Write(s.out, increment.Record{Kind: increment.End}))
+	if err != nil {
+		return err
+	}
+	return increment.Write(s.out, increment.Record{Kind: increment.End})
 }

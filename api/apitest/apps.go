@@ -52,7 +52,10 @@ func (f *Fake) RenameApp(ctx context.Context, app cluster.AppName, in api.Rename
 		*a = d.newApp(in.Name)
 		a.Info.FormerNames = []cluster.AppName{app}
 		info = a.Info
-		return cmp.Or(err, in.Name.Validate())
+		if err != nil {
+			return err
+		}
+		return in.Name.Validate()
 	})
 }
 

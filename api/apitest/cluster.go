@@ -45,7 +45,10 @@ func (f *Fake) node(ctx context.Context, method, node string, args ...any) (*api
 			}
 		}
 	}
-	return &n, cmp.Or(err, f.refuse(missing))
+	if err != nil {
+		return &n, err
+	}
+	return &n, f.refuse(missing)
 }
 
 func (f *Fake) Node(ctx context.Context, node string) (*api.NodeDetail, error) {

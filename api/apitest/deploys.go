@@ -25,7 +25,10 @@ func (f *Fake) Release(ctx context.Context, app cluster.AppName, v cluster.Relea
 	r, missing := find(a.Releases, func(r cluster.Release) bool { return r.Version == v },
 		cluster.NotFound("release", "app %s has no release %s", app, v).
 			WithHint("list them with: paas releases -a "+string(app)))
-	return r, cmp.Or(err, f.refuse(missing))
+	if err != nil {
+		return r, err
+	}
+	return r, f.refuse(missing)
 }
 
 // ReleaseOutput writes a line like "output of v3".

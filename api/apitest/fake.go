@@ -1,7 +1,6 @@
 package apitest
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -143,7 +142,10 @@ func (f *Fake) read(ctx context.Context, c ...any) (Data, error) {
 func (f *Fake) readApp(ctx context.Context, method string, app cluster.AppName, args ...any) (App, error) {
 	d, err := f.read(ctx, append(call{method, app}, args...)...)
 	a, missing := d.App(app)
-	return *a, cmp.Or(err, f.refuse(missing))
+	if err != nil {
+		return *a, err
+	}
+	return *a, f.refuse(missing)
 }
 
 // write records a call and updates the dataset.

@@ -104,7 +104,10 @@ func (f *Fake) SilenceAlerts(ctx context.Context, name cluster.AlertName,
 			d.Alerts.Silences = []cluster.Silence{s}
 		}
 		_, err := d.rule(name)
-		return cmp.Or(err, s.Validate(now))
+		if err != nil {
+			return err
+		}
+		return s.Validate(now)
 	})
 }
 

@@ -1,7 +1,6 @@
 package apitest
 
 import (
-	"cmp"
 	"context"
 
 	"paas/api"
@@ -14,7 +13,10 @@ func (f *Fake) volume(ctx context.Context, method string, app cluster.AppName, n
 	d, err := f.read(ctx, append(call{method, app, name}, args...)...)
 	v, missing := find(d.Volumes, func(v api.VolumeInfo) bool { return v.App == app && v.Name == name },
 		cluster.NotFound("volume", "app %s has no volume %s", app, name))
-	return v, cmp.Or(err, f.refuse(missing))
+	if err != nil {
+		return v, err
+	}
+	return v, f.refuse(missing)
 }
 
 func (f *Fake) Volumes(ctx context.Context, app cluster.AppName) ([]api.VolumeInfo, error) {

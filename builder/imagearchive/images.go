@@ -89,13 +89,15 @@ func (all entries) images() (Images, error) {
 	}
 	var missing error
 	for _, m := range listed {
-		missing = cmp.Or(missing, c.add(m.Config, m.Layers, m.RepoTags, nil))
+		incomplete := c.add(m.Config, m.Layers, m.RepoTags, nil)
+		missing = cmp.Or(missing, incomplete)
 	}
 	if missing != nil && !hasIndex {
 		return nil, missing
 	}
 	if hasIndex {
-		missing = cmp.Or(missing, c.addManifest(index.document, nil, nil))
+		incomplete := c.addManifest(index.document, nil, nil)
+		missing = cmp.Or(missing, incomplete)
 	}
 	switch {
 	case c.read > maxImages:
@@ -121,7 +123,8 @@ func (c *collector) addManifest(document []byte, names, lists []string) (first e
 			inner = []string{name}
 		}
 		if e, saved := c.find(blobName(d.Digest)); saved {
-			first = cmp.Or(first, c.addManifest(e.document, inner, append(slices.Clone(lists), d.Digest)))
+			incomplete := c.addManifest(e.document, inner, append(slices.Clone(lists), d.Digest))
+			first = cmp.Or(first, incomplete)
 		}
 	}
 	if m.Config.Digest == "" {

@@ -199,7 +199,8 @@ func (r *Registry) sweep(ctx context.Context) error {
 		_, failed := removeUnmarked(filepath.Join(s.root, blobsDir, group), used)
 		err = cmp.Or(err, failed)
 	}
-	if err = cmp.Or(err, s.sweepIndex(used)); err != nil {
+	sweepErr := s.sweepIndex(used)
+	if err = cmp.Or(err, sweepErr); err != nil {
 		return fmt.Errorf("collect registry garbage: %w", err)
 	}
 	return nil

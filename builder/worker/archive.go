@@ -47,7 +47,8 @@ func Pack(ctx context.Context, dir, tempDir string) (Archive, error) {
 		}
 		return p.add(path, info)
 	})
-	if err = cmp.Or(err, p.out.Close(), zipped.Close(), file.Close()); err == nil {
+	closeErr := errors.Join(p.out.Close(), zipped.Close(), file.Close())
+	if err = cmp.Or(err, closeErr); err == nil {
 		return Archive{Path: file.Name(), Digest: digest.Sum(nil)}, nil
 	}
 	if source.OutOfSpace(err) {

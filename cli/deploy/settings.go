@@ -22,8 +22,8 @@ func readSettings(in *command.Invocation) (api.DeploySettings, error) {
 	port, badPort := in.Port()
 	memory, err := in.Memory()
 	s := api.DeploySettings{BuildChange: build, Port: port, MemoryBytes: memory, CheckPath: in.String("health-check")}
-	if in.IsSet("health-check") {
-		err = cmp.Or(err, cluster.ValidateCheckPath(s.CheckPath))
+	if err == nil && in.IsSet("health-check") {
+		err = cluster.ValidateCheckPath(s.CheckPath)
 	}
 	if in.String("image") != "" && in.String("build-command")+in.String("dockerfile") != "" {
 		err = cluster.Invalid("arguments", "a prebuilt image has no build command or Dockerfile").WithHint("omit them, or deploy a directory")

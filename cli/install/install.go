@@ -1,7 +1,6 @@
 package install
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -42,7 +41,10 @@ func install(ctx context.Context, in *command.Invocation) error {
 		return serveHandoff(ctx, in, dir)
 	}
 	r, err := readRequest(in)
-	if err = cmp.Or(err, checkTransport(in)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := checkTransport(in); err != nil {
 		return err
 	}
 	j, err := prepareJoin(ctx, in, r)

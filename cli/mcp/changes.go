@@ -150,7 +150,10 @@ func (s *server) release(ctx context.Context, in inApp, change func(context.Cont
 			}
 			op.update(func(o *outcome) { o.Next = "nothing was restarted; if the app is not running yet, call " + next })
 		}
-		return cmp.Or(err, s.follow(ctx, op, res))
+		if err != nil {
+			return err
+		}
+		return s.follow(ctx, op, res)
 	})
 }
 

@@ -122,7 +122,10 @@ func diffVerb() *command.Verb {
 func diffProjects(ctx context.Context, in *command.Invocation) error {
 	name, err := named(in)
 	other := cluster.ProjectName(in.Arg(1))
-	if err = cmp.Or(err, other.Validate()); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := other.Validate(); err != nil {
 		return err
 	}
 	all, err := in.Client.DiffProjects(ctx, name, other)

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -80,7 +79,10 @@ func listServiceBackups(ctx context.Context, in *command.Invocation) error {
 func restoreService(ctx context.Context, in *command.Invocation) (err error) {
 	wish := api.CreateService{From: cluster.AppName(in.Arg(0)), InProject: in.Project}
 	wish.To, err = restoreMoment(in)
-	if err := cmp.Or(err, wish.From.Validate()); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := wish.From.Validate(); err != nil {
 		return err
 	}
 	return makeService(ctx, in, wish)

@@ -64,7 +64,8 @@ func (s *service) addPathBelow(root *service, d api.AddDomain) error {
 	err := s.addPath(api.ServicePath{AddDomain: d, Service: root.name})
 	for _, custom := range root.out.Domains {
 		if d.Host = custom.Host; custom.Port == 0 && custom.Redirect == "" {
-			err = cmp.Or(err, s.addPath(api.ServicePath{AddDomain: d}))
+			addErr := s.addPath(api.ServicePath{AddDomain: d})
+			err = cmp.Or(err, addErr)
 		}
 	}
 	return err

@@ -2,7 +2,6 @@ package importer
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -166,7 +165,13 @@ func (b *builder) finish() (Project, error) {
 	encoder := yaml.NewEncoder(text)
 	encoder.SetIndent(2)
 	manifest, err := json.MarshalIndent(b.Manifest, "", "  ")
-	if err := cmp.Or(err, encoder.Encode(b.file), encoder.Close()); err != nil {
+	if err == nil {
+		err = encoder.Encode(b.file)
+	}
+	if err == nil {
+		err = encoder.Close()
+	}
+	if err != nil {
 		return Project{}, fmt.Errorf("encode project %s: %w", b.Name, err)
 	}
 	var env []byte

@@ -106,7 +106,9 @@ func (p *Proxy) update(change func()) {
 		}
 		addresses, err := listenAddresses(p.config.Host, port)
 		for _, address := range addresses {
-			wanted[address], err = true, cmp.Or(err, p.open(address, port))
+			wanted[address] = true
+			openErr := p.open(address, port)
+			err = cmp.Or(err, openErr)
 		}
 		if err == nil {
 			continue

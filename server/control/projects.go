@@ -14,7 +14,10 @@ import (
 // learn whether the project exists.
 func (p *Plane) FindProject(ctx context.Context, name cluster.ProjectName, role cluster.Role) (*cluster.State, cluster.Project, error) {
 	st, err := p.ReadState(ctx)
-	if err = cmp.Or(err, name.Validate()); err != nil {
+	if err != nil {
+		return nil, cluster.Project{}, err
+	}
+	if err := name.Validate(); err != nil {
 		return nil, cluster.Project{}, err
 	}
 	project, err := st.FindProject(name)

@@ -40,7 +40,10 @@ type Session struct {
 // Begin waits for the app's turn. The caller must call End.
 func (d *Deployer) Begin(ctx context.Context, r *control.Report, name cluster.AppName) (*Session, error) {
 	_, _, err := d.FindApp(ctx, name)
-	if err := cmp.Or(err, d.CheckRoom()); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := d.CheckRoom(); err != nil {
 		return nil, err
 	}
 	leave, err := d.Turn(ctx, r, name, "a deployment by "+d.By(ctx).Actor)
@@ -58,7 +61,10 @@ func (d *Deployer) newSession(ctx context.Context, r *control.Report, name clust
 		return nil, notLeading(ctx)
 	}
 	st, app, err := d.FindApp(ctx, name) // the app or the disk space may have gone meanwhile
-	if err := cmp.Or(err, d.CheckRoom()); err != nil {
+	if err == nil {
+		err = d.CheckRoom()
+	}
+	if err != nil {
 		leave()
 		return nil, err
 	}

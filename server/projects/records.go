@@ -135,7 +135,10 @@ func checkNames(project cluster.ProjectName, apps ...cluster.AppName) error {
 
 func (r records) UpdateProject(ctx context.Context, name cluster.ProjectName, in api.UpdateProject) (*api.ProjectInfo, error) {
 	st, p, err := r.FindProject(ctx, name, cluster.RoleDeveloper)
-	if err = cmp.Or(err, checkNames(name, in.Add...)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := checkNames(name, in.Add...); err != nil {
 		return nil, err
 	}
 	var changes []command.Command

@@ -128,10 +128,12 @@ func (d *StubDisk) copy(ctx context.Context, in mesh.VolumeRequest, t mesh.Termi
 		var pace time.Duration
 		d.With(func() { pace = d.Pace })
 		for part := range slices.Chunk(content, 32<<10) {
-			if pace > 0 {
-				err = cmp.Or(err, wait.Sleep(ctx, pace))
+			if err == nil && pace > 0 {
+				err = wait.Sleep(ctx, pace)
 			}
-			err = cmp.Or(err, t.Send(ctx, mesh.Frame{Kind: mesh.FrameStdout, Data: part}))
+			if err == nil {
+				err = t.Send(ctx, mesh.Frame{Kind: mesh.FrameStdout, Data: part})
+			}
 		}
 		if d.With(func() { unreadable = d.Breaks }); unreadable {
 			err = cluster.Conflict("data_backup", "the disk cannot be read")

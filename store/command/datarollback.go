@@ -30,10 +30,15 @@ type BeginDataRollback struct {
 func (c BeginDataRollback) authorize(p permission) (err error) {
 	for _, point := range c.Points {
 		if db := p.state.AppWithID(point.Database); db != nil {
-			err = cmp.Or(err, p.needDeveloper(db.Name))
+			if err == nil {
+				err = p.needDeveloper(db.Name)
+			}
 		}
 	}
-	return cmp.Or(err, Rollback{App: c.App, To: c.To}.authorize(p))
+	if err != nil {
+		return err
+	}
+	return Rollback{App: c.App, To: c.To}.authorize(p)
 }
 
 func (c BeginDataRollback) apply(d *cluster.Draft) (Outcome, error) {
@@ -189,7 +194,9 @@ func (c AdvanceDataRollback) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if r.Phase == cluster.DataDraining {
 		for _, a := range d.State().ActiveRuns(c.App, cluster.ProcessRun) {
-			err = cmp.Or(err, applyNested(d, StopRun{By: c.By, ID: a.ID}))
+			if err == nil {
+				err = applyNested(d, StopRun{By: c.By, ID: a.ID})
+			}
 		}
 	}
 	putDataRollback(d, c.App, r)

@@ -36,7 +36,9 @@ func checkSwap(d *cluster.Draft, r *cluster.DataRollback, swap cluster.DataSwap)
 	err = cmp.Or(checkCopySource(s, old), owner.NoUpgrade("nothing was rolled back"), old.NoDirectory("nothing was rolled back"))
 	for _, a := range old.Attachments() {
 		if user := s.LookupApp(old.AppOf(a)); user != nil && !isSubjectOf(r, user) {
-			err = cmp.Or(err, noActiveDeployment(d, user.Name))
+			if err == nil {
+				err = noActiveDeployment(d, user.Name)
+			}
 		}
 	}
 	if err == nil && owner.Pair != nil {

@@ -21,7 +21,10 @@ func Judged(c Command) bool {
 // proposed, and not when the log is replayed, so its rules can change between versions.
 func Judge(s *cluster.State, c Command) (Command, error) {
 	_, effects, err := Try(s, c)
-	if err = cmp.Or(err, c.by().Terms.Check(effects)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := c.by().Terms.Check(effects); err != nil {
 		return nil, err
 	}
 	if effects.OfKind(effect.MovesData) == nil || !s.Supports(cluster.LevelDataOwners) {
@@ -50,7 +53,10 @@ func Try(s *cluster.State, commands ...Command) (_ *cluster.State, all effect.Li
 			return s, nil, err
 		}
 		effects, err := effectsOf(c, next.Since(s))
-		if err = cmp.Or(err, permission{state: s, caller: c.by().Caller}.checkEffects(effects)); err != nil {
+		if err != nil {
+			return s, nil, err
+		}
+		if err := (permission{state: s, caller: c.by().Caller}.checkEffects(effects)); err != nil {
 			return s, nil, err
 		}
 		s, all = next, append(all, effects...)

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -55,7 +54,10 @@ func (c ChangeProjectConfig) apply(d *cluster.Draft) (Outcome, error) {
 	if err == nil && c.Restore != "" {
 		c.Set, err = c.restore(&p)
 	}
-	if err = cmp.Or(err, checkSecrets(c.Set)); err != nil {
+	if err != nil {
+		return Outcome{}, err
+	}
+	if err := checkSecrets(c.Set); err != nil {
 		return Outcome{}, err
 	}
 	members, keys := s.MembersInOrder(c.Project), append(slices.Sorted(maps.Keys(c.Set)), c.Unset...)

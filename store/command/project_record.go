@@ -281,7 +281,10 @@ func (c SetProjectRole) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	u, err := s.User(c.User)
-	if err = cmp.Or(err, cluster.Rights{Role: c.Role}.Validate()); err != nil {
+	if err != nil {
+		return Outcome{}, err
+	}
+	if err := (cluster.Rights{Role: c.Role}.Validate()); err != nil {
 		return Outcome{}, err
 	}
 	old, covered := p.Roles[c.User], cluster.Conflict("role_covered", "access to project %s was not changed", c.Project)

@@ -210,7 +210,10 @@ type ChangeReview struct {
 func (c ChangeReview) apply(d *cluster.Draft) (Outcome, error) {
 	u := c.unit()
 	reviews, err := liveReviews(d, u)
-	if err = cmp.Or(err, c.ID.Validate()); err != nil {
+	if err != nil {
+		return Outcome{}, err
+	}
+	if err := c.ID.Validate(); err != nil {
 		return Outcome{}, err
 	}
 	_, branch := c.ID.Branch()

@@ -75,7 +75,10 @@ type RecordImageCheck struct {
 
 func (c RecordImageCheck) apply(d *cluster.Draft) (Outcome, error) {
 	app, err := identifiedApp(d, c.App, c.ID)
-	if err := cmp.Or(err, cluster.ValidateImageRef(c.Check.Image)); err != nil {
+	if err != nil {
+		return Outcome{}, err
+	}
+	if err := cluster.ValidateImageRef(c.Check.Image); err != nil {
 		return Outcome{}, err
 	}
 	u := app.OwnUpdates()

@@ -24,8 +24,16 @@ func (m *model) create(app cluster.AppName) error {
 	if err != nil {
 		_, err = c.CreateVolume(m.ctx(), app, api.CreateVolume{Name: "data"})
 	}
-	return cmp.Or(err, servertest.ErrorOf(c.AttachVolume(m.ctx(), app, "data", api.AttachVolume{Path: "/data"})),
-		m.set(app, "MARKER", fmt.Sprintf("marker-%d-x", m.next())), m.deploy(app, 0))
+	if err != nil {
+		return err
+	}
+	if err := servertest.ErrorOf(c.AttachVolume(m.ctx(), app, "data", api.AttachVolume{Path: "/data"})); err != nil {
+		return err
+	}
+	if err := m.set(app, "MARKER", fmt.Sprintf("marker-%d-x", m.next())); err != nil {
+		return err
+	}
+	return m.deploy(app, 0)
 }
 
 // deploy builds new code, which may have a release command or an allowlist.
@@ -178,7 +186,8 @@ func (m *model) retryWithAVariable(app cluster.AppName, n int) error {
 	}
 	err = m.rollBackWith(app, retry, m.confirm)
 	m.checkpoint()
-	return cmp.Or(err, m.prepare(func() error { return m.deploy(app, 0) })) // no other app may be promoted to this code
+	deployErr := m.prepare(func() error { return m.deploy(app, 0) }) // no other app may be promoted to this code
+	return cmp.Or(err, deployErr)
 }
 
 // deployInTask changes the leader during a task, which must still make exactly one release.

@@ -144,7 +144,9 @@ func (m *model) load(name cluster.ProjectName, f modelFile) *compose.Result {
 	dir, files := m.t.TempDir(), m.render(name, f)
 	err := os.Mkdir(filepath.Join(dir, "web"), 0o700)
 	for path, content := range files {
-		err = cmp.Or(err, os.WriteFile(filepath.Join(dir, path), []byte(content), 0o700))
+		if err == nil {
+			err = os.WriteFile(filepath.Join(dir, path), []byte(content), 0o700)
+		}
 	}
 	r, unread := compose.Load(m.ctx(), compose.Options{Dir: dir, Name: string(name), Lookup: func(string) (string, bool) { return "", false }})
 	if err = cmp.Or(err, unread); err != nil || len(r.Refusals) > 0 {

@@ -17,7 +17,8 @@ func (m *model) tune(db cluster.AppName, n int) error {
 	name, value := servertest.Pick(names[m.state().LookupApp(db).Service.Kind], n), fmt.Sprint(100+n%100)
 	m.ask(db, "tuning")
 	_, err := m.client().ScaleService(m.ctx(), db, api.ScaleService{Settings: map[string]string{name: value}})
-	if err := cmp.Or(err, m.settle()); err != nil {
+	unsettled := m.settle()
+	if err := cmp.Or(err, unsettled); err != nil {
 		return err
 	}
 	if got := m.state().LookupApp(db).Service.AllSettings()[name]; got != value {

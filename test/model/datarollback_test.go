@@ -136,7 +136,10 @@ func (m *model) rollBackMigration(app cluster.AppName, n int) error {
 // swapAndUndo requires that a rollback gives owner the content good. If n is odd, its undo must then bring back bad.
 func (m *model) swapAndUndo(app cluster.AppName, in api.DataRollback, n int, owner cluster.AppName, good, bad string) error {
 	undo, err := m.swapData(app, in, n%24)
-	if err = cmp.Or(err, m.wantContent(owner, good)); err != nil || n%2 == 0 {
+	if err == nil {
+		err = m.wantContent(owner, good)
+	}
+	if err != nil || n%2 == 0 {
 		return err
 	}
 	m.checkpoint()

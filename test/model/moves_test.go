@@ -28,10 +28,11 @@ func (m *model) moveTwoVolumes(app cluster.AppName, n int) error {
 	}
 	err = m.moveToNextNode(v, n/2)
 	m.checkpoint()
-	return cmp.Or(err, m.prepare(func() error {
+	detachErr := m.prepare(func() error {
 		m.ask(app, "volume at /second", "schedule at /second")
 		return m.client().DetachVolume(m.ctx(), app, second, "")
-	}))
+	})
+	return cmp.Or(err, detachErr)
 }
 
 // moveToNextNode requires that all volumes next to v arrive with their data. With one node, the move must change nothing.

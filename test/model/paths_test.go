@@ -3,7 +3,6 @@
 package model
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -32,7 +31,10 @@ func (m *model) removePath(app cluster.AppName, n int) error {
 		return err
 	}
 	host, err := m.pathHost()
-	return cmp.Or(err, m.client().RemoveDomainPath(m.ctx(), app, host, fmt.Sprint("/api", n%2)))
+	if err != nil {
+		return err
+	}
+	return m.client().RemoveDomainPath(m.ctx(), app, host, fmt.Sprint("/api", n%2))
 }
 
 // observePaths records which app the routers send each path to. A path ends with that app, or with that of its domain.

@@ -242,7 +242,8 @@ func (m *model) freeNames(name cluster.ProjectName) (err error) {
 			if name != m.step.place.root() && (slices.Contains(left.Former, v.App) || strings.HasPrefix(string(v.App), string(name))) &&
 				m.label(v.App) == "" && !v.Destroyed {
 				m.asked = append(m.asked, string(v.ID)+" data")
-				err = cmp.Or(err, m.client().DestroyVolume(m.ctx(), v.App, v.Name, v.Name))
+				destroyErr := m.client().DestroyVolume(m.ctx(), v.App, v.Name, v.Name)
+				err = cmp.Or(err, destroyErr)
 			}
 		}
 		return err

@@ -3,7 +3,6 @@
 package model
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -210,7 +209,9 @@ func (m *model) testRestore(cluster.AppName, int) error {
 	}
 	for v := range test.recoverableData() {
 		test.write(v)
-		err = cmp.Or(err, servertest.ErrorOf(h.Client.BackUp(m.ctx(), v.App, v.Name, api.BackUp{Action: api.BackUpNow}, nil)))
+		if err == nil {
+			err = servertest.ErrorOf(h.Client.BackUp(m.ctx(), v.App, v.Name, api.BackUp{Action: api.BackUpNow}, nil))
+		}
 	}
 	if servertest.PassTime(servertest.BucketDelay); err != nil {
 		return fmt.Errorf("back up the test: %v", err)

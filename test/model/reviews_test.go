@@ -33,7 +33,10 @@ func (m *model) review(app cluster.AppName, n int) error {
 		return err
 	}
 	child, err := m.awaitReview(func() (*api.ReviewList, error) { return c.Reviews(m.ctx(), app) })
-	return cmp.Or(err, m.wantBuildSettings(child, m.buildSettings(app)))
+	if err != nil {
+		return err
+	}
+	return m.wantBuildSettings(child, m.buildSettings(app))
 }
 
 func (m *model) awaitReview(read func() (*api.ReviewList, error)) (cluster.AppName, error) {

@@ -149,7 +149,9 @@ func (m *model) lookAround(name cluster.AppName, n int) error {
 	own := cmp.Or(env["MARKER"], env["GENERATED_KEY"]).Reveal()
 	for _, path := range paths {
 		text, unread := servertest.ReadPage(web, "https://"+h.Server.Addr().String()+path, u.token)
-		err, found = cmp.Or(err, unread, m.checkSeen(u, path, text)), found || strings.Contains(text, own)
+		leaked := m.checkSeen(u, path, text)
+		err = cmp.Or(err, unread, leaked)
+		found = found || strings.Contains(text, own)
 	}
 	if err == nil && !found && u.everywhere() && m.mayRead(u, m.label(name)) {
 		return fmt.Errorf("%s does not see the marker of %s", u.title, name)

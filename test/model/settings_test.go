@@ -53,7 +53,10 @@ func (m *model) wantNewBuildSettings(app cluster.AppName, want cluster.BuildSett
 		m.intent = intent{frozen: true}
 		return nil
 	}
-	return cmp.Or(result, m.wantBuildSettings(app, want))
+	if result != nil {
+		return result
+	}
+	return m.wantBuildSettings(app, want)
 }
 
 // build deploys source code, and requires that the builder gets the build command that the app shows afterwards.

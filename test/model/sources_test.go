@@ -55,7 +55,10 @@ func (m *model) push(name cluster.ProjectName, f modelFile, entries int) error {
 				return fmt.Errorf("%s has gone from %s to %s", app.Name, app.Latest, now.Latest)
 			}
 		}
-		return cmp.Or(err, m.resultOf(p, last))
+		if err != nil {
+			return err
+		}
+		return m.resultOf(p, last)
 	})
 }
 

@@ -84,7 +84,10 @@ func (m *model) createUsers(app cluster.AppName) (err error) {
 	for _, u := range m.users {
 		err = errors.Join(err, m.createUser(u, app))
 	}
-	return cmp.Or(err, m.grantRoles("", 0))
+	if err != nil {
+		return err
+	}
+	return m.grantRoles("", 0)
 }
 
 func (m *model) createUser(u *modelUser, app cluster.AppName) error {

@@ -196,7 +196,10 @@ func (m *model) download(app cluster.AppName, n int) error {
 		return cluster.NotFound("volume", "%s has no volume", app)
 	}
 	err := m.client().DownloadVolume(m.ctx(), v.App, v.Name, io.Discard)
-	return cmp.Or(err, m.wantOperator(m.label(app)))
+	if err != nil {
+		return err
+	}
+	return m.wantOperator(m.label(app))
 }
 
 // scheduleBackups turns the daily backups of an app's volume off if n is a multiple of 3, and else on.

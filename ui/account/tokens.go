@@ -1,7 +1,6 @@
 package account
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -90,7 +89,10 @@ func readToken(f *web.Form) (api.CreateToken, error) {
 	if in.Scope, in.Restriction, err = cluster.ParseTokenScope(f.Text("scope")); in.Restriction != "" && f.Text("kind") != "" {
 		f.Reject("Permissions", "read, deploy or admin; the agent scopes are only for API tokens")
 	}
-	return in, cmp.Or(err, f.Err())
+	if err != nil {
+		return in, err
+	}
+	return in, f.Err()
 }
 
 func createToken(ctx context.Context, v *web.Visit) (*web.View, error) {

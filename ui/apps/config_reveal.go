@@ -1,7 +1,6 @@
 package apps
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -34,7 +33,10 @@ func readValues(s *web.Site, r *http.Request) (map[string]string, error) {
 	if errors.Is(err, web.ErrLoggedOut) {
 		return nil, cluster.Errorf(cluster.KindUnauthenticated, "form", "your session has ended").WithHint("sign in again")
 	}
-	if err := cmp.Or(err, v.CheckForm()); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := v.CheckForm(); err != nil {
 		return nil, err
 	}
 	key := v.Form().Text("variable")

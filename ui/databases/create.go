@@ -127,7 +127,10 @@ func linkSteps(ctx context.Context, v *web.Visit, in *api.CreateService) (steps 
 // of the engine or, if the app uses it, one that is named after the database.
 func variableFor(app *cluster.App, in *api.CreateService, wanted string) (string, error) {
 	recipe, err := services.Find(in.Kind)
-	if err := cmp.Or(err, in.Name.Validate()); err != nil {
+	if err != nil {
+		return "", err
+	}
+	if err := in.Name.Validate(); err != nil {
 		return "", err
 	}
 	variable := cmp.Or(wanted, recipe.Variable)

@@ -94,7 +94,10 @@ func showSettings(ctx context.Context, v *web.Visit) (*web.View, error) {
 		p.Web = &web
 	}
 	p.Fields.Prebuilt = step.Image != nil && a.Source == nil && (a.Release == nil || a.Release.Prebuilt != "")
-	return v.AppView(a, "build", "Build and start", "/build").With("paas apps update -a "+string(a.Name), p), cmp.Or(err, a.NoService("it has no build settings"))
+	if err == nil {
+		err = a.NoService("it has no build settings")
+	}
+	return v.AppView(a, "build", "Build and start", "/build").With("paas apps update -a "+string(a.Name), p), err
 }
 
 func saveSettings(ctx context.Context, v *web.Visit) (string, error) {

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -19,7 +18,10 @@ func (f *Form) Variables() (map[string]cluster.Redacted, error) {
 	parsed, _, err := dotenv.Parse(f.variablesText())
 	set := map[string]cluster.Redacted{}
 	for key, value := range parsed {
-		set[key], err = cluster.Redacted(value), cmp.Or(err, cluster.ValidateConfigValue(key, value))
+		set[key] = cluster.Redacted(value)
+		if err == nil {
+			err = cluster.ValidateConfigValue(key, value)
+		}
 	}
 	return set, err
 }

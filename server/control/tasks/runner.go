@@ -77,7 +77,8 @@ func (m *Manager) runTask(ctx context.Context, s *step) {
 	if s.inherited {
 		m.awaitNodes(ctx)
 	}
-	failure = cmp.Or(failure, m.awaitLocks(ctx, s.report, id))
+	lockErr := m.awaitLocks(ctx, s.report, id)
+	failure = cmp.Or(failure, lockErr)
 	for s.index = s.task.Step; failure == nil && s.index < len(d.Inputs); s.index++ {
 		if end.Step = s.index; !m.propose(ctx, command.AdvanceTask{By: control.Platform(), ID: id, Step: s.index}) {
 			return

@@ -38,7 +38,8 @@ func (s *Replicator) verify(ctx context.Context, pieces Pieces, rounds uint64) e
 	packFaults := s.everywhere(func(at place) error {
 		err := s.verifyAt(ctx, at, sample)
 		if isLost(err) || err == nil && at.role < roleOffsite {
-			err = cmp.Or(err, s.verifyAt(ctx, at, rest))
+			restErr := s.verifyAt(ctx, at, rest)
+			err = cmp.Or(err, restErr)
 		}
 		return err
 	})

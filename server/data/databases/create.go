@@ -168,7 +168,10 @@ func (s *Manager) describeService(
 		plan.CPUMilli = in.CPUMilli
 		plan, err = recipe.WithConnections(plan, in.Connections)
 	}
-	if err := cmp.Or(err, checkPlanLevel(s.Store.State(), plan)); err != nil {
+	if err != nil {
+		return create, l, err
+	}
+	if err := checkPlanLevel(s.Store.State(), plan); err != nil {
 		return create, l, err
 	}
 	if create, err = createCommand(s.Store.State(), in, recipe, plan); err != nil {
@@ -257,7 +260,10 @@ func createCommand(
 			_, err = nodeForStandby(st, c.Node, plan, "")
 		}
 	}
-	return c, cmp.Or(err, roomOn(st, in.Name, plan, c.Node))
+	if err != nil {
+		return c, err
+	}
+	return c, roomOn(st, in.Name, plan, c.Node)
 }
 
 // requestedNode returns the node that a new service names or whose disk it asks for; "" if it leaves that open.

@@ -1,7 +1,6 @@
 package databases
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -201,7 +200,10 @@ func (s *Manager) changeStandbyInTask(ctx context.Context, a *control.Attempt) (
 	case action == api.StandbyFailOver:
 		err = a.Save(ctx, app.Service.Swapped)
 	}
-	if err := cmp.Or(err, a.MayRepeat()); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := a.MayRepeat(); err != nil {
 		return nil, err
 	}
 	return s.ChangeStandby(ctx, a.App, *a.Step.Standby, a.Report.Send)

@@ -145,7 +145,10 @@ func (s *Manager) buildImage(ctx context.Context, session *deploy.Session, l lau
 	}
 	dir, discard, err := session.Receive(ctx, func(_ context.Context, dir string) error {
 		text, err := l.recipe.Dockerfile(l.service)
-		return cmp.Or(err, os.WriteFile(filepath.Join(dir, "Dockerfile"), []byte(text), 0o600))
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(filepath.Join(dir, "Dockerfile"), []byte(text), 0o600)
 	})
 	defer discard()
 	if err != nil {

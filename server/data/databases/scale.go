@@ -83,7 +83,10 @@ func PlanChange(st *cluster.State, name cluster.AppName, in api.ScaleService) (*
 	if c.Plan != c.Was {
 		err = cmp.Or(checkPlanLevel(st, c.Plan), RoomFor(st, name, *app.Service, c.Plan))
 	}
-	return c, cmp.Or(err, recipe.CheckStandby(app, c.Service))
+	if err != nil {
+		return c, err
+	}
+	return c, recipe.CheckStandby(app, c.Service)
 }
 
 // checkPlanLevel refuses a plan that an older leader would lose or fail to restore.

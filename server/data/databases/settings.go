@@ -189,5 +189,8 @@ func checkKeepsSettings(app *cluster.App, target *cluster.Release) error {
 			Because("that release would ignore the database's settings").WithFix("reset them first; list them", "paas databases config %s", app.Name)
 	}
 	_, err = recipe.WithSettings(app.Name, next, services.PlanOf(next, target), nil)
-	return cmp.Or(err, recipe.CheckStandby(app, next))
+	if err != nil {
+		return err
+	}
+	return recipe.CheckStandby(app, next)
 }

@@ -242,7 +242,12 @@ func (p *plan) addDatabase(ctx context.Context, db *cluster.App, entry *api.Data
 			entry.Moment = point.Moment
 		}
 		p.begin.Points[len(p.begin.Points)-1] = point
-		err = cmp.Or(err, p.config.Volumes.CheckAvailable(p.st, v), p.checkRoom(v))
+		if err == nil {
+			err = p.config.Volumes.CheckAvailable(p.st, v)
+		}
+		if err == nil {
+			err = p.checkRoom(v)
+		}
 	}
 	entry.Behind = max(0, p.begin.At.Sub(entry.Moment))
 	return err

@@ -127,7 +127,10 @@ func (p *plan) addVolume(ctx context.Context, v *cluster.Volume, point cluster.D
 			p.warn("%s has got new code since, which may migrate volume %s again", other, entry.Name)
 		}
 	}
-	return cmp.Or(err, p.config.Volumes.CheckAvailable(p.st, v))
+	if err != nil {
+		return err
+	}
+	return p.config.Volumes.CheckAvailable(p.st, v)
 }
 
 // warnOfVolumes tells released clients too if the app's volumes stay.

@@ -147,7 +147,10 @@ func (s volumeFiles) access(ctx context.Context, f fileAccess) (err error) {
 	case f.Action == mesh.FilesWrite:
 		err = notBeingReplaced(st, v, refusal)
 	}
-	if err = cmp.Or(err, s.nodeHasFiles(st, v.Node, refusal)); err == nil && action != "" {
+	if err == nil {
+		err = s.nodeHasFiles(st, v.Node, refusal)
+	}
+	if err == nil && action != "" {
 		err = s.nodes.RecordAccess(ctx, action, f.app, f.volume, text)
 	}
 	if err != nil {

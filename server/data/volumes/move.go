@@ -29,7 +29,9 @@ func (m *Manager) planMove(ctx context.Context, st *cluster.State, begin *comman
 	}
 	err := checkDestination(st, begin, all)
 	for _, v := range all {
-		err = cmp.Or(err, m.CheckConnected(st, begin.Node, v))
+		if err == nil {
+			err = m.CheckConnected(st, begin.Node, v)
+		}
 	}
 	if err != nil {
 		return err

@@ -68,7 +68,13 @@ func (m *Manager) planInPlace(
 	if in.Empty {
 		begin.Copy.Kind, err = cluster.CopyEmpty, checkResettable(app)
 	}
-	if err := cmp.Or(err, old.NoDirectory(backups.NotRestored), command.CheckLevel(st, begin)); err != nil {
+	if err != nil {
+		return begin, err
+	}
+	if err := old.NoDirectory(backups.NotRestored); err != nil {
+		return begin, err
+	}
+	if err := command.CheckLevel(st, begin); err != nil {
 		return begin, err
 	}
 	if begin.Node, err = m.nodeInPlace(st, app, old, in.Node); err != nil {
@@ -82,7 +88,10 @@ func (m *Manager) planInPlace(
 		begin.Copy.Kind = cluster.CopyClone
 		begin.Copy.Source, err = sourceInPlace(st, app, old, in.From)
 	}
-	if err := cmp.Or(err, m.CheckConnected(st, begin.Node, st.VolumeByID(name, begin.Copy.Source))); err != nil {
+	if err != nil {
+		return begin, err
+	}
+	if err := m.CheckConnected(st, begin.Node, st.VolumeByID(name, begin.Copy.Source)); err != nil {
 		return begin, err
 	}
 	if err := m.checkSpace(ctx, st, &begin, st.VolumeByID(name, begin.Copy.Source)); err != nil {

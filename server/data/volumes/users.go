@@ -1,7 +1,6 @@
 package volumes
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -96,7 +95,10 @@ func (m *Manager) awaitUnused(ctx context.Context, r *control.Report, v *cluster
 		if slices.Sort(users); !reported {
 			r.Step("Stopping %s", strings.Join(slices.Compact(users), ", "))
 		}
-		if err := cmp.Or(m.CheckConnected(st, v.Node, source), m.AwaitChange(ctx, st, time.Second)); err != nil {
+		if err := m.CheckConnected(st, v.Node, source); err != nil {
+			return err
+		}
+		if err := m.AwaitChange(ctx, st, time.Second); err != nil {
 			return err
 		}
 	}

@@ -38,7 +38,8 @@ func (u *Upload) tree(r *control.Report) deploy.Tree {
 		file, err := os.OpenFile(filepath.Join(dir, uploadFile), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 		if err == nil {
 			err = u.copyTo(file, r)
-			err = cmp.Or(err, file.Close())
+			closeErr := file.Close()
+			err = cmp.Or(err, closeErr)
 		}
 		if _, known := errors.AsType[*cluster.Error](err); known || err == nil {
 			return err
@@ -76,8 +77,13 @@ func checkArchive(in api.DeployArchive) error {
 	if in.Archive == nil {
 		return imagearchive.Refused("the request has none")
 	}
-	_, err := releaseplan.CanaryRequest(in.Canary, nil)
-	return cmp.Or(releaseplan.CheckDescription(in.Description), err, in.Settings.Validate())
+	if err := releaseplan.CheckDescription(in.Description); err != nil {
+		return err
+	}
+	if _, err := releaseplan.CanaryRequest(in.Canary, nil); err != nil {
+		return err
+	}
+	return in.Settings.Validate()
 }
 
 // deployImageUpload deploys upload with the options of in, which checkArchive has accepted.

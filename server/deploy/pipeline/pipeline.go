@@ -145,21 +145,35 @@ func checkSource(in api.DeploySource) error {
 	if in.Commit != "" && !deploy.HashRE().MatchString(in.Commit) {
 		return cluster.Invalid("commit", "the commit is not a full hash")
 	}
-	_, err := releaseplan.CanaryRequest(in.Canary, nil)
-	return cmp.Or(releaseplan.CheckDescription(in.Description), err, in.Settings.Validate())
+	if err := releaseplan.CheckDescription(in.Description); err != nil {
+		return err
+	}
+	if _, err := releaseplan.CanaryRequest(in.Canary, nil); err != nil {
+		return err
+	}
+	return in.Settings.Validate()
 }
 
 func (s *service) DeployImage(
 	ctx context.Context, app cluster.AppName, in api.DeployImage, send func(api.Progress),
 ) (*api.DeployResult, error) {
 	config := cmp.Or(in.Config, &api.ChangeConfig{})
-	_, err := releaseplan.CanaryRequest(in.Canary, nil)
-	if err := cmp.Or(cluster.ValidateImageRef(in.Image), err, releaseplan.CheckConfig(*config), in.Settings.Validate()); err != nil {
+	if err := cluster.ValidateImageRef(in.Image); err != nil {
+		return nil, err
+	}
+	if _, err := releaseplan.CanaryRequest(in.Canary, nil); err != nil {
+		return nil, err
+	}
+	if err := releaseplan.CheckConfig(*config); err != nil {
+		return nil, err
+	}
+	if err := in.Settings.Validate(); err != nil {
 		return nil, err
 	}
 	o := releaseplan.Overrides{Description: "Deploy " + in.Image, Canary: in.Canary, UnsetConfig: config.Unset, Settings: in.Settings}
 	if len(config.Set) > 0 {
 		st := s.Store.State()
+		var err error
 		if o.SetConfig, err = s.Seal(st.KeyOf(app), config.Set); err != nil {
 			return nil, err
 		}

@@ -27,7 +27,10 @@ func (s *service) planRollback(
 ) (*api.Preview, command.Rollback, error) {
 	change := command.Rollback{By: s.By(ctx), App: app.Name, To: in.To, Again: in.Again, SkipReleaseCommand: in.SkipReleaseCommand}
 	old, err := change.Target(st)
-	if err = cmp.Or(err, command.Authorize(st, change)); err != nil {
+	if err != nil {
+		return nil, change, err
+	}
+	if err := command.Authorize(st, change); err != nil {
 		return nil, change, err
 	}
 	relinked, _ := change.Relinked(st, *app)

@@ -70,7 +70,8 @@ func (m *Manager) Rehearse(ctx context.Context, report *control.Report, in deplo
 	in.Started()
 	defer report.Timed("rehearsal")()
 	err := r.guarded(ctx, r.perform)
-	if err = cmp.Or(err, r.record(ctx, by, err)); err != nil {
+	recordErr := r.record(ctx, by, err)
+	if err = cmp.Or(err, recordErr); err != nil {
 		return nil, end, err
 	}
 	return &r.result, end, nil

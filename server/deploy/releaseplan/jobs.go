@@ -18,7 +18,10 @@ func JobCommand(app cluster.AppName, in api.JobChange) (c command.SetJob, err er
 	if c.App, c.Name = app, in.Name; in.Set != nil {
 		c.Job, err = manualJob(*in.Set)
 	}
-	return c, cmp.Or(err, in.Name.Validate())
+	if err != nil {
+		return c, err
+	}
+	return c, in.Name.Validate()
 }
 
 func manualJob(in api.SetJob) (*cluster.ManualJob, error) {

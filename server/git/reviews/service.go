@@ -1,7 +1,6 @@
 package reviews
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -102,7 +101,10 @@ func (m *Manager) remove(ctx context.Context, u cluster.Unit) error {
 
 func (m *Manager) deployAgain(ctx context.Context, u cluster.Unit, in api.ReviewRef) (*api.ReviewInfo, error) {
 	_, p, err := m.find(ctx, u, cluster.RoleDeveloper)
-	if err = cmp.Or(err, in.ID.Validate()); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := in.ID.Validate(); err != nil {
 		return nil, err
 	}
 	branch, isBranch := in.ID.Branch()

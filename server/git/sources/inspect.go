@@ -1,7 +1,6 @@
 package sources
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -20,7 +19,13 @@ const inspectTime = time.Minute
 func (m *Manager) InspectRepository(ctx context.Context, in api.InspectRepository) (*api.Inspection, error) {
 	settings := in.Build.Apply(cluster.BuildSettings{})
 	folder, err := cluster.ParseFolder(in.Folder)
-	if err := cmp.Or(err, settings.Validate(), checkInspection(in)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := settings.Validate(); err != nil {
+		return nil, err
+	}
+	if err := checkInspection(in); err != nil {
 		return nil, err
 	}
 	o := appOwner(&cluster.App{Folder: folder})

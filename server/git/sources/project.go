@@ -59,7 +59,10 @@ func (r *Remote) Tree(ctx context.Context, commit string) pipeline.Source {
 
 func (m *Manager) SetProjectSource(ctx context.Context, name cluster.ProjectName, in api.SourceSettings) (*api.SourceSetup, error) {
 	st, err := m.ReadState(ctx)
-	if err = cmp.Or(err, name.Validate()); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := name.Validate(); err != nil {
 		return nil, err
 	}
 	if in.Folder != nil || in.Build != nil {

@@ -145,7 +145,8 @@ func (s *certificateService) testAccount(ctx context.Context, a *cluster.DNSAcco
 		warning, err = fmt.Sprintf("the test record %s did not appear in DNS within %s; if the order fails, check that "+
 			"the domain uses this provider's name servers", record.Name, testTimeout), nil
 	}
-	return warning, cmp.Or(err, removeRecord(ctx, record))
+	removeErr := removeRecord(ctx, record)
+	return warning, cmp.Or(err, removeErr)
 }
 
 func (s *certificateService) RemoveDNSAccount(ctx context.Context) error {

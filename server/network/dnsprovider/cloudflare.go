@@ -2,7 +2,6 @@ package dnsprovider
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -68,8 +67,11 @@ func (c cloudflare) Zone(ctx context.Context, name string) (string, error) {
 // Host does not use libdns, which lists only whole zones, and does not tell which records are proxied.
 func (c cloudflare) Host(ctx context.Context, zone, name string) (h Host, err error) {
 	id, err := c.zoneID(ctx, zone)
-	if err != nil || id == "" {
-		return h, cmp.Or(err, noZone(zone))
+	if err != nil {
+		return h, err
+	}
+	if id == "" {
+		return h, noZone(zone)
 	}
 	var found struct {
 		Result []struct {

@@ -111,7 +111,10 @@ func (m *Manager) open(ctx context.Context, name cluster.AppName, p cluster.Publ
 	}
 	p.Target = cmp.Or(p.Target, p.Public)
 	ports, err := cluster.NormalizePorts([]cluster.PublicPort{p})
-	if err = cmp.Or(err, m.CheckOwn(p)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := m.CheckOwn(p); err != nil {
 		return nil, err
 	}
 	if _, err := m.Store.Propose(ctx, command.SetPorts{By: m.By(ctx), App: name, Ports: ports, Only: p.Public, OnlyUDP: p.UDP}); err != nil {

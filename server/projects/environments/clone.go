@@ -33,7 +33,10 @@ func (m *Manager) planClone(ctx context.Context, in api.CloneProject) (*clone, *
 	if err == nil && (in.CopyData || len(in.Inherit) > 0) {
 		err = rest.ActorFrom(ctx).NeedSecrets(source)
 	}
-	if err = cmp.Or(err, checkClone(source, in)); err != nil {
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := checkClone(source, in); err != nil {
 		return nil, nil, err
 	}
 	c, err := m.describe(ctx, st, source, in)

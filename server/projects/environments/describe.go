@@ -41,7 +41,10 @@ func (m *Manager) describe(ctx context.Context, st *cluster.State, source cluste
 		return nil, cluster.Conflict("project", "project %s has nothing to clone", source.Name).Because("it has no apps")
 	}
 	exported, err := m.config.Projects.ExportProject(ctx, source.Name, nil)
-	if err = cmp.Or(err, c.completeLinks()); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := c.completeLinks(); err != nil {
 		return nil, err
 	}
 	c.project = exported.Project
@@ -261,7 +264,10 @@ func (c *clone) describeValues(s *api.ProjectService, t *translator) error {
 		return err
 	}
 	values, err := c.ownValues(refs, app, s.CopyOf)
-	if err = cmp.Or(err, c.learn(t, app)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := c.learn(t, app); err != nil {
 		return err
 	}
 	var texts []string

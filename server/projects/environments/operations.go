@@ -1,7 +1,6 @@
 package environments
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -50,7 +49,10 @@ func targetOf(st *cluster.State, s control.Step) cluster.ProjectName {
 // followEarlierAttempts returns nil when the rest of a step may run.
 func followEarlierAttempts(ctx context.Context, a *control.Attempt) error {
 	_, err := a.FollowRollouts(ctx)
-	return cmp.Or(err, a.MayRepeat())
+	if err != nil {
+		return err
+	}
+	return a.MayRepeat()
 }
 
 // finish returns err, and reports the result if that is nil.

@@ -19,7 +19,13 @@ import (
 // findPair returns two projects in whose apps the caller has a role.
 func (m *Manager) findPair(ctx context.Context, role cluster.Role, a, b cluster.ProjectName) (*cluster.State, error) {
 	st, err := m.ReadState(ctx)
-	if err = cmp.Or(err, a.Validate(), b.Validate()); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := a.Validate(); err != nil {
+		return nil, err
+	}
+	if err := b.Validate(); err != nil {
 		return nil, err
 	}
 	for _, name := range []cluster.ProjectName{a, b} {

@@ -1,7 +1,6 @@
 package gitops_test
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -82,7 +81,8 @@ func TestACommitThatGainsRightsOrRemovesDataWaits(t *testing.T) {
 	f.AwaitCommit(last.Commit, cluster.CommitHeld)
 	f.WantError(f.Client.ApproveCommit(ctx, "shop", api.ApproveCommit{ID: held.ID}), cluster.KindConflict, "nothing was approved")
 	held, err = f.Client.HeldCommit(ctx, "shop")
-	f.Must(cmp.Or(err, f.Client.ApproveCommit(ctx, "shop", api.ApproveCommit{ID: held.ID})))
+	f.Must(err)
+	f.Must(f.Client.ApproveCommit(ctx, "shop", api.ApproveCommit{ID: held.ID}))
 	f.AwaitCommit(last.Commit, cluster.CommitDeployed)
 	if st := f.Server.Store.State(); st.LookupApp("shop-db") != nil || !st.HasData("shop-db") || st.LookupApp("shop-admin") == nil {
 		t.Errorf("services: %v", st.Members("shop"))

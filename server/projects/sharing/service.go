@@ -52,7 +52,10 @@ func (m *Manager) ProjectConfig(ctx context.Context, name cluster.ProjectName) (
 
 func (m *Manager) ProjectConfigValues(ctx context.Context, name cluster.ProjectName) (map[string]string, error) {
 	_, p, err := m.FindProject(ctx, name, cluster.RoleDeveloper)
-	if err = cmp.Or(err, rest.ActorFrom(ctx).NeedSecrets(p)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := rest.ActorFrom(ctx).NeedSecrets(p); err != nil {
 		return nil, err
 	}
 	stored, err := m.UnsealStored(name.Key(), p.Config)
@@ -71,7 +74,10 @@ func (m *Manager) ProjectConfigValues(ctx context.Context, name cluster.ProjectN
 
 func (m *Manager) ChangeProjectConfig(ctx context.Context, name cluster.ProjectName, in api.ChangeConfig) error {
 	_, p, err := m.FindProject(ctx, name, cluster.RoleDeveloper)
-	if err = cmp.Or(err, releaseplan.CheckChange(in)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := releaseplan.CheckChange(in); err != nil {
 		return err
 	}
 	have, err := m.UnsealStored(name.Key(), p.Config)
