@@ -126,7 +126,8 @@ func TestDockerAVolumeIsAdoptedOnlyFromAClusterThatIsGone(t *testing.T) {
 	old.require(old.d.Stop(ctx, running, 0))
 	claim, err := NewClaim(old.cluster, "")
 	old.require(err)
-	if wantRefusal("runs on the same host"); len(listed()) > 0 {
+	wantRefusal("runs on the same host")
+	if len(listed()) > 0 {
 		t.Error("the volume of a running cluster is listed")
 	}
 	claim.Release()

@@ -39,10 +39,12 @@ func (a *Agent) followDrain(ctx context.Context) error {
 		var again <-chan time.Time
 		self, _ := a.hosts.member(a.config.Node().ID)
 		alone := misses >= maxMisses || len(otherRouters(a.hosts.now(), self.ID)) == 0
-		if a.router.SetDraining(self.Draining && !alone); self.Draining {
+		a.router.SetDraining(self.Draining && !alone)
+		if self.Draining {
 			again = time.After(drainInterval)
 		}
-		if misses++; !self.Draining || a.reachesOtherRouter(ctx) {
+		misses++
+		if !self.Draining || a.reachesOtherRouter(ctx) {
 			misses = 0
 		}
 		select {

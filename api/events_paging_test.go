@@ -57,7 +57,8 @@ func TestEventPagesNeitherSkipNorRepeat(t *testing.T) {
 				t.Fatal(err)
 			}
 			got = append(eventTexts(p.Items), got...)
-			if q.Cursor = p.Next; p.Next == "" {
+			q.Cursor = p.Next
+			if p.Next == "" {
 				break
 			}
 			all, want = append(all[1:], cluster.Event{Index: index, Text: "new"}), want[1:]

@@ -69,7 +69,8 @@ func archiveOptionsOf(h http.Header) (in DeployArchive, err error) {
 	}
 	text, err := url.PathUnescape(h.Get(archiveOptionsHeader))
 	d := json.NewDecoder(strings.NewReader(text))
-	if d.DisallowUnknownFields(); err != nil || d.Decode(&in) != nil || d.More() {
+	d.DisallowUnknownFields()
+	if err != nil || d.Decode(&in) != nil || d.More() {
 		return in, cluster.Invalid("image_archive", "invalid %s header", archiveOptionsHeader).Because("it must be DeployArchive as URL-encoded JSON")
 	}
 	return in, nil

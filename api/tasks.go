@@ -141,7 +141,8 @@ func (s TaskStep) Describe() (info StepInfo, route rest.Route, err error) {
 		info.Action, info.Name = "promote", string(s.PromoteProject.To)
 	}
 	if is(s.Copy != nil, "copy", copyVolumeRoute.Spec) {
-		if info.Action, info.Name = s.Copy.Action, string(s.Copy.Name); s.Copy.InPlace {
+		info.Action, info.Name = s.Copy.Action, string(s.Copy.Name)
+		if s.Copy.InPlace {
 			info.Action = "in-place"
 		}
 	}

@@ -141,7 +141,8 @@ func (c *Client) reconnect(ctx context.Context, f *taskFollower, first error) (*
 		if cluster.KindOf(err) == cluster.KindUnavailable && time.Since(broke) < resumeTimeout && wait.Sleep(ctx, time.Second) == nil {
 			continue
 		}
-		if f.failure = nil; f.heard.IsZero() { // there is no sign that the task has started
+		f.failure = nil
+		if f.heard.IsZero() { // there is no sign that the task has started
 			f.failure = failure
 			if e, ok := errors.AsType[*cluster.Error](first); ok && cluster.KindOf(err) == cluster.KindUnavailable {
 				return nil, new(*e).WithFix("before you try again, see whether it has started", "paas tasks watch %s", f.id)

@@ -91,7 +91,8 @@ func (q ClientQuery) Run(ctx context.Context, logs OutputService) ([]BusyClient,
 			return n
 		}
 		c := BusyClient{Agent: l.Fields["agent"], Requests: number("requests"), Errors: number("errors"), SentBytes: number("sent")}
-		if c.Blocked = q.Rules.DeniesAgents(c.Agent); q.By == ClientAddress {
+		c.Blocked = q.Rules.DeniesAgents(c.Agent)
+		if q.By == ClientAddress {
 			c.Address = l.Fields[string(ClientAddress)]
 			c.Blocked = cluster.PrefixesCover(q.Rules.Deny, []string{c.Address})
 		}

@@ -44,7 +44,8 @@ func TestAnArchiveIsVerifiedAndStoredInTheRepositoryOfItsApp(t *testing.T) {
 		}
 		hasConfig := false
 		err = b.Read(t.Context(), res.Image, func(p registry.Piece) error { hasConfig = hasConfig || p.Digest == image.ID(); return nil })
-		if digests[res.Image.Digest] = true; err != nil || !hasConfig || len(digests) != 1 {
+		digests[res.Image.Digest] = true
+		if err != nil || !hasConfig || len(digests) != 1 {
 			t.Errorf("the image has another ID, or each layout has its own digest: %v, %v", digests, err)
 		}
 	}

@@ -35,7 +35,8 @@ func dockerfileTree(t *testing.T, text string) string {
 // imageOf builds a tree, and returns the image's name.
 func (h *harness) imageOf(t *testing.T, req Request, dir string) string {
 	t.Helper()
-	if req.Dir = dir; req.Log == nil {
+	req.Dir = dir
+	if req.Log == nil {
 		req.Log = t.Output()
 	}
 	res, err := h.Build(t.Context(), req)
@@ -99,7 +100,8 @@ func TestDockerEachAppAndForkGetsItsOwnSecrets(t *testing.T) {
 				seen[out] = true
 			}
 			renamed := withToken("shop", "one")
-			if renamed.Key = "prod"; !seen[build(renamed)] {
+			renamed.Key = "prod"
+			if !seen[build(renamed)] {
 				t.Error("an unchanged rebuild after a rename was not cached")
 			}
 		})

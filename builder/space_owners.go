@@ -24,7 +24,8 @@ func volumeSizes(all []*volume.Volume, of cluster.ClusterID) map[cluster.VolumeI
 			continue
 		}
 		for v := owner; v != nil; v = unread[v.Labels[labelAdopts]] {
-			if delete(unread, v.Name); v.UsageData != nil {
+			delete(unread, v.Name)
+			if v.UsageData != nil {
 				sizes[cluster.VolumeID(owner.Labels[labelVolume])] += max(0, v.UsageData.Size)
 			}
 		}

@@ -86,7 +86,8 @@ func (j *job) testEnv(settings *detect.TestSettings) (map[string]cluster.Redacte
 // forTests returns a copy of j that builds the test image with the fixed values of env.
 func (j *job) forTests(env map[string]cluster.Redacted) *job {
 	t, manifest := *j, *j.settings.Manifest
-	if t.settings.Manifest, t.phases = &manifest, map[string]time.Duration{}; j.use.Stages[testStage] {
+	t.settings.Manifest, t.phases = &manifest, map[string]time.Duration{}
+	if j.use.Stages[testStage] {
 		manifest.Build.Target = testStage
 	}
 	t.req.Config = cluster.CloneConfig(j.config().registries())
@@ -110,7 +111,8 @@ func (j *job) buildTestImage(ctx context.Context) (image cluster.Image, facts de
 	}
 	spec.stages = j.stagesPrefix() + testStage
 	err = j.withImage(ctx, time.Now(), spec, func(built detect.ImageFacts) (err error) {
-		if facts = built; !j.req.Test.Local {
+		facts = built
+		if !j.req.Test.Local {
 			image, err = j.store(ctx, facts)
 			return err
 		}

@@ -144,7 +144,8 @@ func (s *State) DerivedPaths(a *App) (all []Domain) {
 		}
 		for _, host := range s.derivedHosts(d, a.Name) {
 			derived := *d
-			if derived.Host, derived.App = host, a.Name; s.AnyDomainOn(host) == nil {
+			derived.Host, derived.App = host, a.Name
+			if s.AnyDomainOn(host) == nil {
 				all = append(all, derived)
 			}
 		}

@@ -195,7 +195,8 @@ func (t *DrainTarget) End() (*DrainEnd, error) {
 	if strings.HasSuffix(u.Path, scheme.path) || scheme.protocol == DrainPrometheus && writePathRE().MatchString(u.Path) {
 		return end, nil
 	}
-	if end.URL = u.JoinPath(scheme.path); strings.Trim(u.Path, "/") != "" {
+	end.URL = u.JoinPath(scheme.path)
+	if strings.Trim(u.Path, "/") != "" {
 		end.Literal = u
 	}
 	return end, nil

@@ -47,7 +47,8 @@ func FlagFix(text string, flags ...string) Fix {
 func (f Fix) String() string {
 	flags := ""
 	for _, flag := range f.Flags {
-		if flags += " --" + flag.Name; strings.ContainsAny(flag.Value, " (*") {
+		flags += " --" + flag.Name
+		if strings.ContainsAny(flag.Value, " (*") {
 			flags += " '" + flag.Value + "'"
 		} else if flag.Value != "" {
 			flags += " " + flag.Value

@@ -27,7 +27,8 @@ func TestAnotherHintReplacesTheFixes(t *testing.T) {
 	if !e.AllFixes().OfferFlag("database") || e.WithHint("wait").Fixes != nil || *e != *new(*e) {
 		t.Errorf("%#v", e)
 	}
-	if e.Hint = "wait"; !reflect.DeepEqual(e.AllFixes(), Fixes{{Text: "wait"}}) {
+	e.Hint = "wait"
+	if !reflect.DeepEqual(e.AllFixes(), Fixes{{Text: "wait"}}) {
 		t.Errorf("%#v", e.AllFixes())
 	}
 }

@@ -111,7 +111,8 @@ func ParsePortMapping(text string) (PublicPort, error) {
 	var ports [2]int
 	for i, word := range strings.SplitN(numbers, ":", 2) {
 		n, err := strconv.ParseUint(word, 10, 16)
-		if ports[i] = int(n); err != nil || n == 0 {
+		ports[i] = int(n)
+		if err != nil || n == 0 {
 			return PublicPort{}, Invalid("port", "port %s is not valid", Quote(text)).
 				Because("it must be PORT or PUBLIC:TARGET, with numbers from 1 to 65535, and may end with /tcp or /udp").
 				WithHint("for example: 2222:22 or 51820/udp")

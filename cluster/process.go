@@ -213,7 +213,8 @@ func (p Process) With(m ManualSettings) Process {
 	}
 	p.Manual = new(p.Manual.Merge(m))
 	p.resize(m)
-	if p.Port = cmp.Or(m.Port, p.Port); m.Check != nil {
+	p.Port = cmp.Or(m.Port, p.Port)
+	if m.Check != nil {
 		p.Check = *m.Check
 	}
 	if m.Job != nil {
@@ -258,7 +259,8 @@ func (c Check) String() string {
 func (p Process) Summary() string {
 	text := fmt.Sprintf("%d MiB", p.MemoryBytes>>20)
 	others := p.Size()
-	if others.MemoryBytes = 0; p.ReservedBytes == p.MemoryBytes {
+	others.MemoryBytes = 0
+	if p.ReservedBytes == p.MemoryBytes {
 		others.ReservedBytes = 0
 	}
 	for _, part := range others.DescribeSizes() {

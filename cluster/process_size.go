@@ -73,7 +73,8 @@ func (p Process) Size() ManualSettings {
 
 func (p *Process) resize(m ManualSettings) {
 	if m.MemoryBytes != 0 {
-		if p.MemoryBytes = m.MemoryBytes; p.ReservedBytes > 0 { // Release.Static relies on it
+		p.MemoryBytes = m.MemoryBytes
+		if p.ReservedBytes > 0 { // Release.Static relies on it
 			p.ReservedBytes = m.MemoryBytes
 		}
 	}

@@ -14,7 +14,8 @@ func TestAComposeServiceIsStaticOnlyIfItWasBuiltAsASite(t *testing.T) {
 	for reserved, want := range map[int64]bool{0: false, 16 << 20: true} {
 		r := &Release{Declaration: &Declaration{Processes: map[ProcessType]Process{ProcessWeb: {}}},
 			Origin: &Origin{Processes: map[ProcessType]Process{ProcessWeb: {ReservedBytes: reserved}}}}
-		if r.Processes, _ = r.Declaration.Resolve(r.Origin.Processes[ProcessWeb], ServiceMemoryBytes); r.Static() != want {
+		r.Processes, _ = r.Declaration.Resolve(r.Origin.Processes[ProcessWeb], ServiceMemoryBytes)
+		if r.Static() != want {
 			t.Errorf("with %d bytes from the builder, Static is %t", reserved, r.Static())
 		}
 	}

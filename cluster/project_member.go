@@ -167,7 +167,8 @@ func (s *State) ProtectorOf(name AppName) *Project {
 // inUseFor returns the database that serves in place of a in a major upgrade, and otherwise a, which may be nil.
 func (s *State) inUseFor(a *App) *App {
 	for seen := map[*App]bool{}; a != nil && a.Project == nil && !seen[a]; {
-		if seen[a] = true; a.Upgrade != nil && !a.Upgrade.Serves {
+		seen[a] = true
+		if a.Upgrade != nil && !a.Upgrade.Serves {
 			a = s.LookupApp(a.Upgrade.Other)
 		} else if a.Successor != "" {
 			a = s.AppWithID(a.Successor)

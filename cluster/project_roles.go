@@ -58,7 +58,8 @@ func (d *Draft) removeProjectRoles(user UserName) {
 // WithRole returns p with a role for a user. RoleNone removes it.
 func (p Project) WithRole(user UserName, role Role) Project {
 	p.Roles = CloneConfig(p.Roles)
-	if p.Roles[user] = role; role == RoleNone {
+	p.Roles[user] = role
+	if role == RoleNone {
 		delete(p.Roles, user)
 	}
 	if len(p.Roles) == 0 {

@@ -98,7 +98,8 @@ func ParseGroupRole(text string) (GroupRole, error) {
 	if err := g.Role.UnmarshalText([]byte(role)); err != nil {
 		return g, err
 	}
-	if g.Group, g.App = text[:i], AppName(app); inApp && app == "" {
+	g.Group, g.App = text[:i], AppName(app)
+	if inApp && app == "" {
 		return g, bad.Because("the app name after @ is missing")
 	}
 	return g, g.Validate()

@@ -76,7 +76,8 @@ func TestGroupsDecideWhereTheyHaveRoles(t *testing.T) {
 			if decided {
 				want = given
 			}
-			if want = max(want, p.Default); app != "" {
+			want = max(want, p.Default)
+			if app != "" {
 				want = max(want, got.Role)
 			}
 			if got.In(app) != want {
@@ -130,7 +131,8 @@ func TestProvidersAreChecked(t *testing.T) {
 	for _, issuer := range []string{"https://id.example.com", "https://id.example.com:8443/a/", "http://127.0.0.1:1",
 		"http://localhost:8080/realms/main", "http://[::1]:80"} {
 		p := good()
-		if p.Issuer = issuer; p.Validate() != nil {
+		p.Issuer = issuer
+		if p.Validate() != nil {
 			t.Errorf("%s: %v", issuer, p.Validate())
 		}
 	}

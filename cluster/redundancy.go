@@ -36,7 +36,8 @@ func (s *State) BackupKeyStatus() KeyStatus {
 	}
 	events := 0
 	for e := range s.EventsSince(0) {
-		if events++; e.Action == ActionBackupKeyRead {
+		events++
+		if e.Action == ActionBackupKeyRead {
 			return KeyRead
 		}
 	}

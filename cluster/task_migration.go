@@ -30,7 +30,8 @@ func (s *State) copyFromEvents(start *Event) CopyResult {
 	c := CopyResult{App: s.IdentityOf(app), Volume: VolumeName(start.Target)}
 	for e := range s.EventsSince(start.Index) {
 		if failed := e.Action == "copy.failed"; (failed || e.Action == "copy.finished") && e.Target == start.Target && s.CurrentName(e.App) == app {
-			if c.Ended = true; failed {
+			c.Ended = true
+			if failed {
 				c.Failure = e.Text
 			}
 			return c

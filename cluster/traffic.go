@@ -277,7 +277,8 @@ func (r Rate) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
 // UnmarshalText parses the format of MarshalText.
 func (r *Rate) UnmarshalText(b []byte) (err error) {
-	if *r = (Rate{}); len(b) > 0 {
+	*r = (Rate{})
+	if len(b) > 0 {
 		*r, err = ParseRate(string(b))
 	}
 	return err

@@ -15,7 +15,8 @@ import (
 // those of its own.
 func (s *State) TrafficOf(a *App) (rules *TrafficRules) {
 	if root := s.RootOf(a); root != nil {
-		if rules = root.Traffic; a.Child != nil {
+		rules = root.Traffic
+		if a.Child != nil {
 			rules = rules.restrictedBy(s.PendingTraffic(root)).restrictedBy(s.trafficOfRelease(a.Name, a.Current))
 		}
 	}
@@ -60,7 +61,8 @@ func (s *State) strictestTraffic(parent ProjectName, own *TrafficRules) *Traffic
 			return len(all.Allow) > 0 && !PrefixesCover(all.Allow, []string{prefix}) ||
 				len(rules.Allow) > 0 && !PrefixesCover(rules.Allow, []string{prefix})
 		})
-		if all.Allow = both; len(both) == 0 && len(either) > 0 {
+		all.Allow = both
+		if len(both) == 0 && len(either) > 0 {
 			return &TrafficRules{Deny: []string{"0.0.0.0/0", "::/0"}}
 		}
 	}

@@ -224,7 +224,8 @@ func (d *Draft) RenameGuest(from, to AppName) {
 func renameGuest(all []Attachment, from, to AppName) (out []Attachment) {
 	for _, a := range all {
 		if a.Guest == from {
-			if a.Guest = to; to == "" {
+			a.Guest = to
+			if to == "" {
 				continue
 			}
 		}

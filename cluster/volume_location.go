@@ -107,7 +107,8 @@ func (s *State) NodeOffering(l VolumeLocation, want NodeID) (NodeID, error) {
 		if want != "" && n.ID != want {
 			continue
 		}
-		if offers = append(offers, n.Offers...); l.OfferedIn(n.Offers) {
+		offers = append(offers, n.Offers...)
+		if l.OfferedIn(n.Offers) {
 			found = append(found, n.ID)
 		}
 	}
@@ -121,7 +122,8 @@ func (s *State) NodeOffering(l VolumeLocation, want NodeID) (NodeID, error) {
 	if n, err := s.Node(want); err == nil {
 		refused = Conflict("volume_location", "node %s does not offer %s", n.Name, l.Path())
 	}
-	if slices.Sort(offers); len(offers) > 0 {
+	slices.Sort(offers)
+	if len(offers) > 0 {
 		refused = refused.Because("the offered directories are %.300s", strings.Join(slices.Compact(offers), ", "))
 	}
 	return "", refused.WithFix("offer it as root on the node", "paas nodes offer DIR")

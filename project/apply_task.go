@@ -81,7 +81,8 @@ func sourcesOf(ctx context.Context, file *compose.Result, plan *api.ProjectPlan)
 				continue
 			}
 			more := yield(api.Upload{Name: s.Service, Content: source}, nil)
-			if _ = source.Close(); !more { // it was only read
+			_ = source.Close() // it was only read
+			if !more {
 				return
 			}
 		}

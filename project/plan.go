@@ -72,7 +72,8 @@ func Plan(ctx context.Context, c Planner, file *compose.Result) (plan *api.Proje
 // so only refusals of its other keys are kept.
 func furtherRefusals(ctx context.Context, c Planner, file *compose.Result) []api.PlanNote {
 	in := file.Project
-	if in.Prune = false; len(in.Services) == 0 {
+	in.Prune = false
+	if len(in.Services) == 0 {
 		return nil
 	}
 	plan, err := c.PlanProject(ctx, in)

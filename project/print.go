@@ -15,13 +15,15 @@ var marks = map[string]string{"add": "+", "create": "+", "change": "~", "update"
 // PrintPlan formats a plan line by line, the verdict last. Its texts come from a file, so line must make them printable.
 func PrintPlan(line func(format string, args ...any), plan *api.ProjectPlan, files []compose.LocalFile) {
 	printNotes(line, "Notes:", plan.Notes)
-	if printNotes(line, "Refused:", plan.Refusals); len(plan.Refusals) > 0 {
+	printNotes(line, "Refused:", plan.Refusals)
+	if len(plan.Refusals) > 0 {
 		return
 	}
 	printLocalFiles(line, plan, files)
 	counts := map[api.PlanAction]int{}
 	for _, s := range plan.Services {
-		if counts[s.Action]++; s.Action == api.ActionKeep {
+		counts[s.Action]++
+		if s.Action == api.ActionKeep {
 			continue
 		}
 		line("%s %s (app %s): %s", marks[string(s.Action)], s.Service, s.App, headline(s))
@@ -106,7 +108,8 @@ func printNotes(line func(string, ...any), title string, notes []api.PlanNote) {
 		if len(others) > 0 {
 			first.Text += " (also in " + strings.Join(others, ", ") + ")"
 		}
-		if line("  %s", strings.TrimPrefix(Place(first)+": "+first.Text, ": ")); first.Hint != "" {
+		line("  %s", strings.TrimPrefix(Place(first)+": "+first.Text, ": "))
+		if first.Hint != "" {
 			for hint := range strings.SplitSeq(first.Hint, "\n") {
 				line("      %s", hint)
 			}

@@ -262,7 +262,8 @@ func TestCacheFollowsReleases(t *testing.T) {
 	uncached.Traffic = &cluster.TrafficRules{Uncached: true}
 	a.SetTable(tableOf(5, uncached))
 	before := a.asked.Load()
-	if seen(5); a.asked.Load() != before+5 {
+	seen(5)
+	if a.asked.Load() != before+5 {
 		t.Errorf("without a cache the app was asked %d times for 5 requests", a.asked.Load()-before)
 	}
 	other := cachedRoute("a.localhost", a.up)

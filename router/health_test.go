@@ -77,7 +77,8 @@ func TestAStopWaitsOnlyAsLongAsLoadBalancersNeed(t *testing.T) {
 				time.Sleep(tt.pause)
 				synctest.Wait()
 				began := time.Now()
-				if b.r.Withdraw(t.Context()); time.Since(began) != tt.want {
+				b.r.Withdraw(t.Context())
+				if time.Since(began) != tt.want {
 					t.Errorf("it has waited %s, want %s", time.Since(began), tt.want)
 				}
 				if status, _ := get(t, c, "https://a.localhost/healthz"); status != http.StatusServiceUnavailable {

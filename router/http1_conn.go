@@ -98,7 +98,8 @@ func (r *Router) serveHTTP1(s *http1Conn) {
 	s.limit(r.limits.Header)
 	s.lastCall = r.clock.Now() + firstRequestTime
 	r.clock.Add(s)
-	if s.serveAll(); s.tunnel != nil {
+	s.serveAll()
+	if s.tunnel != nil {
 		s.tunnel.start()
 		return
 	}
@@ -134,7 +135,8 @@ func (s *http1Conn) enter(p phase) {
 	if p == phaseIdle && s.phase == phaseBusy {
 		s.lastCall = s.r.clock.Now() + nextRequestTime
 	}
-	if s.phase = p; p == phaseIdle && s.r.clock.Draining() {
+	s.phase = p
+	if p == phaseIdle && s.r.clock.Draining() {
 		s.until.Store(int64(s.lastCall))
 	}
 }
@@ -220,7 +222,8 @@ func (s *http1Conn) next(wait time.Duration) bool {
 			return s.refuseHead(failLargeHead)
 		}
 		n, err := s.conn.Read(s.buf[s.n:])
-		if s.n += n; err != nil {
+		s.n += n
+		if err != nil {
 			return false
 		}
 	}

@@ -110,7 +110,8 @@ func parseHostInfo(said string) hostInfo {
 	n := hostInfo{raw: said}
 	var port string
 	n.host, port, n.ok = parseHost(said)
-	if n.authority = n.host; port != "" {
+	n.authority = n.host
+	if port != "" {
 		n.authority = net.JoinHostPort(strings.Trim(n.host, "[]"), port)
 	}
 	return n

@@ -114,15 +114,18 @@ func (s *http1Conn) copy(a reply, out []byte, chunked bool) (spare []byte, whole
 			} else if wait = len(data) == 0; !wait && len(out) < 16<<10 {
 				continue
 			}
-		} else if wait = true; len(out)+len(data) <= cap(out) {
-			out = append(out, data...)
-		} else { // large: not copied
-			if len(out) > 0 {
-				_, err = s.write(out)
-			}
-			out = out[:0]
-			if err == nil {
-				_, err = s.write(data)
+		} else {
+			wait = true
+			if len(out)+len(data) <= cap(out) {
+				out = append(out, data...)
+			} else { // large: not copied
+				if len(out) > 0 {
+					_, err = s.write(out)
+				}
+				out = out[:0]
+				if err == nil {
+					_, err = s.write(data)
+				}
 			}
 		}
 		if err == nil && len(out) > 0 {

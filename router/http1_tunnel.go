@@ -45,7 +45,8 @@ func (s *http1Conn) upgrade(a reply) bool {
 	out := append(append([]byte("HTTP/1.1 "), h.Line...), "\r\n"...)
 	out = append(appendUpgrade(h.AppendResponse(out), h), "\r\n"...)
 	_, err := s.write(append(out, c.Detach()...))
-	if s.enter(phaseUpgraded); err != nil || s.r.clock.Draining() {
+	s.enter(phaseUpgraded)
+	if err != nil || s.r.clock.Draining() {
 		return s.end(a, false)
 	}
 	s.progress.stop() // upgraded connections have no idle timeout

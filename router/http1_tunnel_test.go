@@ -154,7 +154,8 @@ func TestAFailedWriteLeavesTheOtherDirectionALimitedTime(t *testing.T) {
 			_ = slow.SetDeadline(time.Now().Add(time.Second))
 			wantBytes(t, slow, "goodbye")
 			s.Check(tunnelDrainTime)
-			if synctest.Wait(); tun.open.Load() != 1 {
+			synctest.Wait()
+			if tun.open.Load() != 1 {
 				t.Error("the tunnel outlives its limit")
 			}
 		})

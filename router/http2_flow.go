@@ -114,7 +114,8 @@ func (s *http2Conn) handleWindowUpdate(id uint32, n int64) error {
 		return http2.ConnectionError(http2.ErrCodeProtocol)
 	} else if st := s.streams[id]; st != nil {
 		st.credit += n
-		if s.mostCredit = max(s.mostCredit, st.credit); st.window() > maxWindow {
+		s.mostCredit = max(s.mostCredit, st.credit)
+		if st.window() > maxWindow {
 			st.cancel()
 			s.resetLocked(id, http2.ErrCodeFlowControl)
 		}
@@ -209,7 +210,8 @@ func (st *stream) send(head, data []byte, last bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for head != nil && len(s.out) >= maxUnsent && !st.over && s.dead == nil {
-		if s.flush(); len(s.out) >= maxUnsent {
+		s.flush()
+		if len(s.out) >= maxUnsent {
 			st.wait()
 		}
 	}

@@ -50,7 +50,8 @@ func (st *stream) relay(a reply, method []byte) bool {
 		if trailers != nil {
 			return st.send(trailers, nil, true) == nil
 		}
-		if block = nil; done {
+		block = nil
+		if done {
 			return true
 		}
 	}

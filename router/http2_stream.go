@@ -117,7 +117,8 @@ func (st *stream) start() {
 	s := st.conn
 	s.mu.Lock()
 	next := st.next
-	if st.next = nil; next == nil {
+	st.next = nil
+	if next == nil {
 		s.newest = nil
 	}
 	s.mu.Unlock()
@@ -181,7 +182,8 @@ func (st *stream) run(bare bool) {
 		s.resets++
 	}
 	st.over = true
-	if s.running--; s.running == 0 && s.dead != nil {
+	s.running--
+	if s.running == 0 && s.dead != nil {
 		s.room.Broadcast()
 	}
 	s.closeIfDrained()

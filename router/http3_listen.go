@@ -108,7 +108,8 @@ func (p *quicPort) beginHandshake(ctx context.Context, _ *quic.ClientInfo) (cont
 			return
 		}
 		late.Stop()
-		if p.handshakes.Add(-1); !met {
+		p.handshakes.Add(-1)
+		if !met {
 			p.r.counters.handshakes.Add(1)
 		}
 	}}

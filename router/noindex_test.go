@@ -20,7 +20,8 @@ func TestNoIndexMarksOnlyItsRoute(t *testing.T) {
 		for host, want := range map[string]string{"a.localhost": "noindex", "b.localhost": ""} {
 			for range 2 { // the second response is from the cache
 				resp := getResponse(t, c, "https://"+host)
-				if readAll(t, resp); resp.Header.Get("X-Robots-Tag") != want {
+				readAll(t, resp)
+				if resp.Header.Get("X-Robots-Tag") != want {
 					t.Errorf("%s, %s: headers %v", name, host, resp.Header)
 				}
 			}

@@ -185,7 +185,8 @@ func BenchmarkPaths(b *testing.B) {
 			t, ex := r.table.Load(), requestFor("/api/service-0/users/12345/orders?page=2")
 			b.ReportAllocs()
 			for b.Loop() {
-				if ex.route, _ = t.match(ex.host, ex); t.routeOf(ex) == nil {
+				ex.route, _ = t.match(ex.host, ex)
+				if t.routeOf(ex) == nil {
 					b.Fatal("the request has no route")
 				}
 			}

@@ -93,7 +93,8 @@ func TestLimitsAndHeadersApplyToAllProtocols(t *testing.T) {
 				for _, body := range []io.Reader{strings.NewReader(text), io.MultiReader(strings.NewReader(text))} {
 					req, _ := http.NewRequest(http.MethodPost, url, body)
 					resp := roundTrip(t, c, req)
-					if readAll(t, resp); resp.StatusCode != want || !slices.Equal(resp.Header["X-Frame-Options"], []string{"DENY"}) {
+					readAll(t, resp)
+					if resp.StatusCode != want || !slices.Equal(resp.Header["X-Frame-Options"], []string{"DENY"}) {
 						t.Errorf("%s %s, %d bytes in a %T: %s %v", resp.Proto, url, size, body, resp.Status, resp.Header)
 					}
 				}
@@ -115,7 +116,8 @@ func TestStreamsNeverBlockPages(t *testing.T) {
 			req.Header.Set("Accept", accept)
 			resp := roundTrip(t, c, req)
 			t.Cleanup(func() { _ = resp.Body.Close() })
-			if streams = append(streams, resp); resp.StatusCode != want || want == 503 && !strings.Contains(readAll(t, resp), "H-connections") {
+			streams = append(streams, resp)
+			if resp.StatusCode != want || want == 503 && !strings.Contains(readAll(t, resp), "H-connections") {
 				t.Fatalf("stream %d: %s, want %d", len(streams), resp.Status, want)
 			}
 			synctest.Wait()
@@ -130,7 +132,8 @@ func TestStreamsNeverBlockPages(t *testing.T) {
 			t.Errorf("a page got %d", status)
 		}
 		var samples metric.SampleSet
-		if b.r.readLongLived(b.r.table.Load().routesOf(routeTo("a.localhost").App)[0].load, &samples); !slices.Equal(samples.Values, []float64{5, 5}) {
+		b.r.readLongLived(b.r.table.Load().routesOf(routeTo("a.localhost").App)[0].load, &samples)
+		if !slices.Equal(samples.Values, []float64{5, 5}) {
 			t.Errorf("metrics: %+v", samples)
 		}
 		for _, resp := range streams {

@@ -99,7 +99,8 @@ func (p *progressTimer) endCause() cause { return cause(p.ended.Load()) }
 func (p *progressTimer) waitOn(x interrupter) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.waiting = x; p.endCause() != notEnded {
+	p.waiting = x
+	if p.endCause() != notEnded {
 		x.Interrupt()
 	}
 }

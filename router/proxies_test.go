@@ -156,7 +156,8 @@ func TestClusterProxiesApplyAtOnceAndAfterARestart(t *testing.T) {
 	if got := r.trusted(); len(got) != 2 || !got.Trusts(loopback) {
 		t.Errorf("after a restart with a flag: %v", got)
 	}
-	if r.SetProxies(ClusterProxies{Exclusive: true}); len(r.trusted()) != 0 {
+	r.SetProxies(ClusterProxies{Exclusive: true})
+	if len(r.trusted()) != 0 {
 		t.Errorf("after a user unset the setting: %v", r.trusted())
 	}
 }

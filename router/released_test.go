@@ -55,7 +55,8 @@ func TestReleasedCacheIsDropped(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	err := disk.Run(ctx, func(apps []cluster.AppName) {
-		if stop(); len(apps) > 0 {
+		stop()
+		if len(apps) > 0 {
 			t.Errorf("it serves responses of %v", apps)
 		}
 	})

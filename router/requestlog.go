@@ -85,7 +85,8 @@ func lineOf(ex *exchange, method string, rawPath []byte, now time.Time) logline.
 		f = append(f, "setting", "drain")
 	}
 	if client := ex.policy.loggedAddress(ex.client); client != "" {
-		if f = append(f, "client", client); level == "warn" && byRule(ex.status) {
+		f = append(f, "client", client)
+		if level == "warn" && byRule(ex.status) {
 			text += " " + client // it helps to find clients that are refused by mistake
 		}
 	}

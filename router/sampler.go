@@ -28,7 +28,8 @@ func (s *sampler) sample(now time.Time) int {
 		load := float64(s.count) / completeRate / max(elapsed, time.Millisecond).Seconds()
 		s.began, s.count, s.rate = now, 0, int(min(max(math.Ceil(load*load), 1), maxSampleRate))
 	}
-	if s.count++; s.rate > 1 && rand.N(s.rate) != 0 { // a fixed stride could miss one of two alternating clients
+	s.count++
+	if s.rate > 1 && rand.N(s.rate) != 0 { // a fixed stride could miss one of two alternating clients
 		return 0
 	}
 	return s.rate

@@ -79,7 +79,8 @@ func BenchmarkScaleRouter(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			if r.SetRoutes(*d.Routes); r.Status().Index != set.Index {
+			r.SetRoutes(*d.Routes)
+			if r.Status().Index != set.Index {
 				b.Fatal("the router has another index")
 			}
 		}

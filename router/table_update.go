@@ -127,7 +127,8 @@ func (u *tableUsage) resolve(t *table, host string) {
 // setPorts records the public ports of an app, and reports whether they changed.
 func (u *tableUsage) setPorts(app *cluster.AppRoutes) bool {
 	changed := !slices.EqualFunc(u.ports[app.App], app.Ports, cluster.PortRoute.Equal)
-	if u.ports[app.App] = app.Ports; len(app.Ports) == 0 {
+	u.ports[app.App] = app.Ports
+	if len(app.Ports) == 0 {
 		delete(u.ports, app.App)
 	}
 	return changed
@@ -205,7 +206,8 @@ func (r *Router) forgetLoadsLocked() {
 
 // decrement lowers a count, and reports whether it has reached zero and was removed.
 func decrement[K comparable](counts map[K]int, key K) bool {
-	if counts[key]--; counts[key] > 0 {
+	counts[key]--
+	if counts[key] > 0 {
 		return false
 	}
 	delete(counts, key)

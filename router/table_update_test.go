@@ -64,7 +64,8 @@ func describeTable(r *Router, hosts []string) []string {
 		line := fmt.Sprint(host, rt.App, rt.Wakes)
 		for _, u := range rt.pool.All() {
 			held := u.Hold()
-			if line += fmt.Sprint(u.Allocation, u.Address, held); held {
+			line += fmt.Sprint(u.Allocation, u.Address, held)
+			if held {
 				u.Release()
 			}
 		}

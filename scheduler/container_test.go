@@ -50,7 +50,8 @@ func TestARolloutWaitsForTheBootLimitOfAService(t *testing.T) {
 	if got := rolloutPatience(&r); got < 6*time.Minute {
 		t.Errorf("it waits %s", got)
 	}
-	if r.Rollout.Deadline = time.Minute; rolloutPatience(&r) != time.Minute {
+	r.Rollout.Deadline = time.Minute
+	if rolloutPatience(&r) != time.Minute {
 		t.Errorf("with a deadline it waits %s", rolloutPatience(&r))
 	}
 }

@@ -41,7 +41,8 @@ func (p *pass) startMove(g *group, host int) {
 	at, _ := slices.BinarySearchFunc(z.hosts, host, p.world.compareFree)
 	z.hosts = slices.Delete(z.hosts, at, at+1)
 	p.world.take(g, host)
-	if p.moving[host]++; p.moving[host] < movesPerNode {
+	p.moving[host]++
+	if p.moving[host] < movesPerNode {
 		at, _ = slices.BinarySearchFunc(z.hosts, host, p.world.compareFree)
 		z.hosts = slices.Insert(z.hosts, at, host)
 	}

@@ -37,7 +37,8 @@ func TestDowntimePredictsTheRollout(t *testing.T) {
 					n = 2
 				}
 				s := full(t, n)
-				if s.set("n1", memory(int64(n+spare)*100)); setup == "volume" || setup == "moved volume" {
+				s.set("n1", memory(int64(n+spare)*100))
+				if setup == "volume" || setup == "moved volume" {
 					s.volume("blog", "data", "web")
 					s.settle()
 				}
@@ -51,7 +52,8 @@ func TestDowntimePredictsTheRollout(t *testing.T) {
 				}
 				id := s.deployRelease("blog", fine, cluster.Release{Rollout: cluster.Rollout{Surge: 2},
 					Processes: map[cluster.ProcessType]cluster.Process{typ: next}})
-				if s.checkDowntime(before); s.deployment(id).State != cluster.DeploymentSucceeded {
+				s.checkDowntime(before)
+				if s.deployment(id).State != cluster.DeploymentSucceeded {
 					t.Errorf("the rollout has not succeeded\n%s", s.dump())
 				}
 			})

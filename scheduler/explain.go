@@ -37,7 +37,8 @@ func (w *world) explain(g *group) []string {
 	}
 	reasons, known := w.explained[key]
 	if !known {
-		if reasons = explainHosts(w.hosts, d, s); w.explained == nil {
+		reasons = explainHosts(w.hosts, d, s)
+		if w.explained == nil {
 			w.explained = map[explainKey][]string{}
 		}
 		w.explained[key] = reasons
@@ -58,7 +59,8 @@ func (w *world) explainPinned(d demand, s *spread) []string {
 			return nil
 		}
 		own := sum[h.node.Zone]
-		if own.hosts--; own.hosts == 0 {
+		own.hosts--
+		if own.hosts == 0 {
 			delete(own.kinds, elsewhere)
 		} else {
 			own.kinds[elsewhere]--

@@ -49,11 +49,13 @@ func NextHang(a *cluster.Allocation, f HangFacts, now time.Time) cluster.Hang {
 		}
 		h.Container, h.Since = a.Observed.ContainerID, now
 	}
-	switch h.Database = f.Database; {
+	h.Database = f.Database
+	switch {
 	case f.Database != "" || f.Check == cluster.CheckNone || f.NodeLevel < cluster.LevelHangs:
 		h.Restart, h.RestartAt = false, time.Time{}
 	case h.RestartAt.IsZero():
-		if h.RestartAt = now.Add(hangPatience); h.Restarts > 0 {
+		h.RestartAt = now.Add(hangPatience)
+		if h.Restarts > 0 {
 			h.RestartAt = cluster.Later(h.RestartAt, h.RestartedAt.Add(min(hangPause<<(2*min(h.Restarts-1, 4)), maxHangPause)))
 		}
 	case !h.Restart && !now.Before(h.RestartAt):

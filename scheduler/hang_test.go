@@ -26,7 +26,8 @@ func TestRestartsOfAReplicaThatKeepsHanging(t *testing.T) {
 			Observed: cluster.Observation{State: cluster.AllocationHealthy, ContainerID: "c", Address: "a"}}
 		var minutes []int
 		for second := range 14 * 3600 {
-			if a.Hang = new(NextHang(a, facts, time.Unix(int64(second), 0))); a.ContainerToRestart() != "" {
+			a.Hang = new(NextHang(a, facts, time.Unix(int64(second), 0)))
+			if a.ContainerToRestart() != "" {
 				minutes = append(minutes, second/60)
 				a.Observed.ContainerID += "c"
 			}
@@ -34,7 +35,8 @@ func TestRestartsOfAReplicaThatKeepsHanging(t *testing.T) {
 		if !slices.Equal(minutes, tt.minutes) || a.Hung() != tt.hung {
 			t.Errorf("%s: restarts in minutes %v; hung is %t", name, minutes, a.Hung())
 		}
-		if a.Hang = new(NextHang(a, HangFacts{}, time.Unix(14*3600, 0))); a.Hung() {
+		a.Hang = new(NextHang(a, HangFacts{}, time.Unix(14*3600, 0)))
+		if a.Hung() {
 			t.Errorf("%s: the hang outlasts its report", name)
 		}
 	}

@@ -100,7 +100,8 @@ func TestAgentsRestartTogetherOnlyIfNoAppNotices(t *testing.T) {
 					shared = append(shared, "router")
 				}
 			}
-			if slices.Sort(shared); len(slices.Compact(slices.Clone(shared))) != len(shared) {
+			slices.Sort(shared)
+			if len(slices.Compact(slices.Clone(shared))) != len(shared) {
 				rt.Fatalf("one batch has %v", shared)
 			}
 			first, largest = first && batch[0].Server, max(largest, len(batch))

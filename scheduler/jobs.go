@@ -112,7 +112,8 @@ func (p *pass) decide(app *cluster.App, job *cluster.Job, f cluster.Fire) (node 
 	}
 	if job.MissedFires == cluster.MissedFiresSkip {
 		deadline := waitingSince(job, app.Jobs[f.Type], f.Due).Add(skipAfter)
-		if p.wake(deadline); !deadline.After(p.now) {
+		p.wake(deadline)
+		if !deadline.After(p.now) {
 			return "", "it could not start within 5 minutes"
 		}
 	}
@@ -169,7 +170,8 @@ func (p *pass) placeRun(app *cluster.App, t cluster.ProcessType) (cluster.NodeID
 	}
 	g := &group{typ: t, demand: p.world.demandOf(r, t)}
 	g.demand.level = cluster.LevelDelivery
-	if p.bind(&appView{app: app}, g); g.held {
+	p.bind(&appView{app: app}, g)
+	if g.held {
 		return "", []string{"its volume is still in use"}
 	}
 	var suspect cluster.NodeID

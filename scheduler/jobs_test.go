@@ -196,11 +196,13 @@ func TestRunFinishesThroughDeployAndDrain(t *testing.T) {
 	s.set(s.state.ActiveRuns("blog", "tick")[0].Node, draining)
 	id := s.release()
 	s.advance(30 * time.Second)
-	if s.wantHistory("1 running"); s.deployment(id).State != cluster.DeploymentSucceeded {
+	s.wantHistory("1 running")
+	if s.deployment(id).State != cluster.DeploymentSucceeded {
 		t.Fatalf("the run blocks the deployment\n%s", s.dump())
 	}
 	s.advance(4 * time.Minute)
-	if s.wantHistory("1 succeeded"); s.blog().Jobs["tick"].Results[0].Release != 1 {
+	s.wantHistory("1 succeeded")
+	if s.blog().Jobs["tick"].Results[0].Release != 1 {
 		t.Error("the run changed its release")
 	}
 	if want := time.Date(2026, 1, 1, 1, 1, 0, 0, time.UTC); !s.last.Next.Equal(want) {
@@ -226,7 +228,8 @@ func TestNewJobOfAStoppedAppIsStopped(t *testing.T) {
 	s.must(command.Stop{By: s.by(), App: "blog"})
 	s.release()
 	s.advance(2 * time.Minute)
-	if s.wantHistory(""); !s.blog().Stops("tick") {
+	s.wantHistory("")
+	if !s.blog().Stops("tick") {
 		t.Error("tick is not stopped")
 	}
 }

@@ -44,7 +44,8 @@ func (p *pass) startingUntil(app *cluster.App, client cluster.ProcessType) (last
 		return p.now
 	}
 	for b := range p.state.Builds(app.Name) { // a pull is a build too
-		if last = b.FinishedAt; !b.State.Ended() {
+		last = b.FinishedAt
+		if !b.State.Ended() {
 			return p.now
 		}
 	}

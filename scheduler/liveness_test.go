@@ -47,7 +47,8 @@ func (s *sim) runToRest() {
 	idle := 0 // passes since the last change
 	for range 3000 {
 		p := s.tick(time.Second)
-		switch idle++; {
+		idle++
+		switch {
 		case !p.Empty():
 			idle = 0
 		case idle <= 6: // agents take a pass for each step

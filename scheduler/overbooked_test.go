@@ -92,7 +92,8 @@ func TestAStoppedAppStartsAgainAfterOthersHaveGrown(t *testing.T) {
 	s.settle()
 	s.uses("blog", 512)
 	s.scale("shop", "web", 2)
-	if s.elapse(time.Minute, time.Second); s.serves("shop") != 1 {
+	s.elapse(time.Minute, time.Second)
+	if s.serves("shop") != 1 {
 		t.Errorf("want only the first replica\n%s", s.dump())
 	}
 }
@@ -104,7 +105,8 @@ func TestAHealthyReplicaIsNotStoppedForASuccessorThatCannotStart(t *testing.T) {
 	o := old.Observed
 	o.Ailing = true
 	s.observe(old, o)
-	if s.elapse(time.Minute, time.Second); s.serves("blog") != 1 {
+	s.elapse(time.Minute, time.Second)
+	if s.serves("blog") != 1 {
 		t.Errorf("nothing serves\n%s", s.dump())
 	}
 }

@@ -128,7 +128,8 @@ func (s *Planner) remember(planned map[cluster.AppName]*inputs) {
 			s.deadlines[app], s.first = in.until, firstDeadline(s.first, in.until)
 		}
 	}
-	if s.due = due; rescan {
+	s.due = due
+	if rescan {
 		s.first = time.Time{}
 		for _, at := range s.deadlines {
 			s.first = firstDeadline(s.first, at)

@@ -27,7 +27,8 @@ func (s *sim) watchSlots(app cluster.AppName, least int) {
 			if taken[a.Slot] {
 				s.t.Fatalf("%s runs twice\n%s", a.Instance(), s.dump())
 			}
-			if taken[a.Slot] = true; a.Observed.State == cluster.AllocationHealthy {
+			taken[a.Slot] = true
+			if a.Observed.State == cluster.AllocationHealthy {
 				healthy++
 			}
 		}

@@ -42,7 +42,8 @@ func (p *pass) awaitsVacancy(n *need) bool {
 	}
 	for i, v := range p.vacancies {
 		after := p.world.hosts[i]
-		if after.reserved = after.reserved.Sub(v.freed); !v.until.IsZero() && refused(&after, n.group.demand) == nil {
+		after.reserved = after.reserved.Sub(v.freed)
+		if !v.until.IsZero() && refused(&after, n.group.demand) == nil {
 			p.wake(firstDeadline(limit, v.until))
 			return true
 		}

@@ -37,7 +37,8 @@ func TestAnUpdateWaitsForTheRoomOfAStoppingReplica(t *testing.T) {
 				t.Fatalf("the plan does not wait: %+v", p)
 			}
 			for range 100 {
-				if s.tick(time.Second); s.serves("blog") == 0 {
+				s.tick(time.Second)
+				if s.serves("blog") == 0 {
 					t.Fatalf("blog is down\n%s", s.dump())
 				}
 			}
@@ -65,7 +66,8 @@ func TestAnUpdateStopsWaitingForRoom(t *testing.T) {
 			if p := s.decide(); len(p.Drain) != 1 {
 				t.Fatalf("no room is made: %+v", p)
 			}
-			if s.settle(); s.deployment(id).State != cluster.DeploymentSucceeded {
+			s.settle()
+			if s.deployment(id).State != cluster.DeploymentSucceeded {
 				t.Errorf("the rollout has not succeeded\n%s", s.dump())
 			}
 		})
@@ -96,7 +98,8 @@ func TestTheWaitForRoomDoesNotCountTowardsTheDeadline(t *testing.T) {
 			}
 			s.now = s.now.Add(59 * time.Second)
 			s.decide()
-			if s.settle(); s.deployment(id).State != cluster.DeploymentSucceeded {
+			s.settle()
+			if s.deployment(id).State != cluster.DeploymentSucceeded {
 				t.Errorf("the rollout has ended with %+v", s.deployment(id).Failure)
 			}
 		})

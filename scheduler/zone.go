@@ -22,7 +22,8 @@ func (w *world) indexZones() {
 	w.zones, w.zoneSizes = nil, map[string]int{}
 	for i := range w.hosts {
 		h := &w.hosts[i]
-		if w.zoneSizes[h.node.Zone]++; !h.node.Schedulable() {
+		w.zoneSizes[h.node.Zone]++
+		if !h.node.Schedulable() {
 			continue
 		}
 		if h.zone = byName[h.node.Zone]; h.zone == nil {
@@ -49,7 +50,8 @@ func (w *world) setReserved(i int, r cluster.Reservation) {
 	if h.reserved == r {
 		return
 	}
-	if w.explained = nil; h.zone == nil {
+	w.explained = nil
+	if h.zone == nil {
 		h.reserved = r
 		return
 	}

@@ -105,7 +105,8 @@ func RestoreBucket(ctx context.Context, dir string, from BucketSource) (*BucketB
 		secret, err := sealer.Seal([]byte(from.Secret.Reveal()), archive.BucketPurpose)
 		now := time.Now().UTC()
 		st = backups.WithInheritedArchives(withNodesDown(withAdvice(st, volumes, now), now), now, from.Wait)
-		if st = asRestored(withBucket(st, from.Bucket, secret), now); from.Test {
+		st = asRestored(withBucket(st, from.Bucket, secret), now)
+		if from.Test {
 			st = asRestoreTest(st, now)
 		}
 		takesEntry = setting.Floating(st) != "" || setting.KeepsDNS(st)

@@ -116,7 +116,8 @@ func TestOnlyChangesThatARestoreNeedsMakeABackupDue(t *testing.T) {
 			server.Fingerprint(h.Server.Store.State()) != before {
 			t.Errorf("a backup makes the next one due: %v", err)
 		}
-		if h.CreateApp("blog"); server.Fingerprint(h.Server.Store.State()) == before {
+		h.CreateApp("blog")
+		if server.Fingerprint(h.Server.Store.State()) == before {
 			t.Error("a new app makes no backup due")
 		}
 	})

@@ -109,9 +109,12 @@ func (s *stateBackups) report(ctx context.Context, p *stateProgress, err error) 
 	s.archives.ReportStateBackup(p.settings.Bucket, &api.StateBackup{ID: p.newest.ID, At: p.newest.At, Failure: control.FailureText(err)})
 	if err == nil {
 		p.failures = 0
-	} else if p.failures++; p.failures == 1 && ctx.Err() == nil {
-		s.Log.Warn("scheduled backup of the cluster state failed", "err", err)
-		s.Audit(ctx, "backup.failed", "", "", "the scheduled backup of the cluster state failed: %s", control.FailureText(err))
+	} else {
+		p.failures++
+		if p.failures == 1 && ctx.Err() == nil {
+			s.Log.Warn("scheduled backup of the cluster state failed", "err", err)
+			s.Audit(ctx, "backup.failed", "", "", "the scheduled backup of the cluster state failed: %s", control.FailureText(err))
+		}
 	}
 }
 
@@ -206,7 +209,8 @@ func (s *stateBackups) save(ctx context.Context, repository statebackup.Reposito
 	if err != nil {
 		return err
 	}
-	if p.newest = made; lacks != nil {
+	p.newest = made
+	if lacks != nil {
 		return lacks
 	}
 	if _, err := s.Store.Propose(ctx, command.NoteBackup{By: by}); err != nil && ctx.Err() == nil {

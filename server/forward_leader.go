@@ -91,7 +91,8 @@ func (t *toLeader) send(req *http.Request, at control.Leader, ticket store.Ticke
 		context.AfterFunc(ctx, func() { _ = given.Close() }) // the reader is told already
 		return resp, nil
 	}
-	if end(); err == nil {
+	end()
+	if err == nil {
 		_ = resp.Body.Close() // nothing is read from it
 	} else if _, unsent := errors.AsType[*mesh.NotSentError](err); unsent || !unused && !t.awaitUnused(req.Context(), ticket) {
 		return nil, err

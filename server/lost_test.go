@@ -34,7 +34,8 @@ func TestServerWithoutAPartOfItsStateChangesNothing(t *testing.T) {
 			if err := os.Rename(part, aside); err != nil {
 				t.Fatal(err)
 			}
-			if refused(); !server.Missing(part) || server.IsNew(h.Dir) {
+			refused()
+			if !server.Missing(part) || server.IsNew(h.Dir) {
 				t.Errorf("%s was created again, or the directory counts as new", part)
 			}
 			if part == l.Raft { // a log without entries is no better
@@ -62,7 +63,8 @@ func TestInterruptedFirstStartContinues(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if h.Start(); h.Server.ClusterID() != begun.ClusterID() {
+		h.Start()
+		if h.Server.ClusterID() != begun.ClusterID() {
 			t.Error("the second start made another cluster")
 		}
 	})

@@ -121,7 +121,8 @@ func DemandOn(st *cluster.State, name cluster.AppName) (d Demand, limited bool) 
 			d.Pooled, pooledSurge = d.Pooled+replicas, max(pooledSurge, surge)
 			continue
 		}
-		if d.Replicas, d.Surge = d.Replicas+replicas, max(d.Surge, surge); replicas > largest && recipe.OffersPool() {
+		d.Replicas, d.Surge = d.Replicas+replicas, max(d.Surge, surge)
+		if replicas > largest && recipe.OffersPool() {
 			largest, d.largest = replicas, app.Name
 		}
 	}
@@ -165,7 +166,8 @@ func (d Demand) Remedies() cluster.Fixes {
 	all := cluster.Fixes{cluster.NewFix("raise the plan and the limit", "paas databases scale %s --help", d.Database)}
 	for raised := d; raised.plan.ConnectionLimit() < d.plan.mostConnections(); {
 		raised.plan.Connections = raised.plan.ConnectionLimit() + 1
-		if raised.Available = d.availableOn(raised.plan); raised.Fits() {
+		raised.Available = d.availableOn(raised.plan)
+		if raised.Fits() {
 			all[0] = cluster.NewFix("raise the limit", "paas databases scale %s --connections %d", d.Database, raised.plan.Connections)
 			break
 		}

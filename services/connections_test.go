@@ -63,7 +63,8 @@ func TestReplicasThatCanExceedTheConnectionLimitAreWarnedOf(t *testing.T) {
 		d.PutRelease(cluster.Release{App: "db", Version: 1, Processes: processes})
 		c.blog.Name = "blog"
 		for _, app := range []cluster.App{c.blog, {Name: "shop"}} { // shop has 1 replica
-			if app.Current = 1; app.Links == nil {
+			app.Current = 1
+			if app.Links == nil {
 				app.Links = []cluster.Link{{To: "db"}}
 			}
 			d.PutApp(app)

@@ -90,7 +90,8 @@ func TestReleasesOfOtherVersionsAreRecognized(t *testing.T) {
 		t.Error("a new release counts as outdated")
 	}
 	current.Command = []string{"bash", "-c", "start"}
-	if processes[s.Process()] = current; !r.Outdated(s, release) || Yields(current) {
+	processes[s.Process()] = current
+	if !r.Outdated(s, release) || Yields(current) {
 		t.Error("other scripts count as current")
 	}
 }

@@ -44,7 +44,8 @@ func TestTheLogTellsWhetherARequestWasCommitted(t *testing.T) {
 			g.t.Errorf("the verdicts took %s", took)
 		}
 		g.heal(l)
-		if g.converge(); follower.State().LookupApp("shop") != nil {
+		g.converge()
+		if follower.State().LookupApp("shop") != nil {
 			g.t.Error("the request of an unused ticket took effect")
 		}
 	})
@@ -65,7 +66,8 @@ func TestARequestOfAnEarlierTermChangesNothing(t *testing.T) {
 			g.t.Errorf("a request that has committed cannot continue: %v", err)
 		}
 		g.heal(l)
-		if g.converge(); follower.State().LookupApp("shop") != nil {
+		g.converge()
+		if follower.State().LookupApp("shop") != nil {
 			g.t.Error("the late request took effect")
 		}
 	})
@@ -82,7 +84,8 @@ func TestATicketHasNoVerdictInDoubt(t *testing.T) {
 		detached := command.CreateApp{By: by(1), Name: "blog"}
 		detached.Source = "192.0.2.1"
 		g.propose(l, detached)
-		if g.cut(l); follower.Unused(g.t.Context(), ticket) || follower.Unused(g.t.Context(), Ticket{}) {
+		g.cut(l)
+		if follower.Unused(g.t.Context(), ticket) || follower.Unused(g.t.Context(), Ticket{}) {
 			g.t.Error("a ticket is unused although a user's command has none")
 		}
 	})

@@ -19,10 +19,12 @@ func TestAppChangedIgnoresOtherApps(t *testing.T) {
 	}
 	first := v.state()
 	waiting := v.appChanged(first, "blog")
-	if write("shop"); closed(waiting) || closed(v.appChanged(first, "blog")) {
+	write("shop")
+	if closed(waiting) || closed(v.appChanged(first, "blog")) {
 		t.Error("a change of shop woke those who wait for blog")
 	}
-	if write("blog"); !closed(waiting) || !closed(v.appChanged(first, "blog")) {
+	write("blog")
+	if !closed(waiting) || !closed(v.appChanged(first, "blog")) {
 		t.Error("a change of blog was missed")
 	}
 	if closed(v.appChanged(v.state(), "blog")) {

@@ -72,7 +72,8 @@ func ParseBatch(data []byte) (*PackedBatch, error) {
 	}
 	r := pack.NewReader(data[len(packedMagic):])
 	b := &PackedBatch{After: r.Int(), At: r.Int(), Data: data}
-	if b.moments = *r; r.Err() != nil {
+	b.moments = *r
+	if r.Err() != nil {
 		return nil, fmt.Errorf("read metrics: %w", r.Err())
 	}
 	return b, nil
@@ -110,7 +111,8 @@ func (b *PackedBatch) Each(visit func(*PackedSet) error) error {
 				lists = append(lists, nameList{raw, n})
 				ref = uint64(len(lists))
 			}
-			if s.Values = r.Floats(s.Values[:0]); r.Err() != nil || ref > uint64(len(lists)) {
+			s.Values = r.Floats(s.Values[:0])
+			if r.Err() != nil || ref > uint64(len(lists)) {
 				return fmt.Errorf("read metrics: %w", pack.ErrMalformed)
 			}
 			if n := lists[ref-1].n; parts%2 != 0 || n != len(s.Values) {

@@ -42,7 +42,8 @@ type privateState interface {
 func (s *session) loadIdentities(ctx context.Context, private privateState) error {
 	data, diags := private.GetKey(ctx, identitiesKey)
 	s.diags.Append(diags...)
-	if s.identities = map[cluster.AppName]appIdentity{}; data == nil {
+	s.identities = map[cluster.AppName]appIdentity{}
+	if data == nil {
 		return nil
 	}
 	if err := json.Unmarshal(data, &s.identities); err != nil {

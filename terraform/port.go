@@ -104,7 +104,8 @@ func readPort(ctx context.Context, s *session, m *portModel) error {
 		return errGone
 	}
 	live := app.Ports[i]
-	if m.App = app.Name; m.Target != nil || app.Service == nil && live.Target != live.Public {
+	m.App = app.Name
+	if m.Target != nil || app.Service == nil && live.Target != live.Public {
 		m.Target = &live.Target
 	}
 	if stated, _ := cluster.ParsePrefixes("allow", m.Allow); !slices.Equal(stated, live.Allow) { // an invalid list differs

@@ -41,7 +41,8 @@ func (paasProvider) Configure(ctx context.Context, req provider.ConfigureRequest
 		return
 	}
 	var m providerModel
-	if resp.Diagnostics.Append(req.Config.Get(ctx, &m)...); resp.Diagnostics.HasError() {
+	resp.Diagnostics.Append(req.Config.Get(ctx, &m)...)
+	if resp.Diagnostics.HasError() {
 		return
 	}
 	client, err := m.connect()

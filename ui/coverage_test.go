@@ -71,7 +71,8 @@ func operationsOf(t *testing.T, routes []rest.Route) map[string][]string {
 					args = append(args, example(in))
 				}
 			}
-			for method.Call(args); len(called) > 0; {
+			method.Call(args)
+			for len(called) > 0 {
 				all[m.Name] = append(all[m.Name], <-called)
 			}
 		}

@@ -42,7 +42,8 @@ func TestTheFormOfANewDatabaseOffersDisks(t *testing.T) {
 	if form == nil {
 		t.Fatalf("the page offers no disk: %s", page)
 	}
-	if page = send("POST", "name=db&engine=postgres&key="+form[1]+"&disk="+form[2]); len(fake.created) == 0 {
+	page = send("POST", "name=db&engine=postgres&key="+form[1]+"&disk="+form[2])
+	if len(fake.created) == 0 {
 		t.Fatalf("nothing was created: %s", page)
 	}
 	if in := <-fake.created; in.Node != "n1" || in.Disk != "/mnt/big" {

@@ -40,7 +40,8 @@ func TestAFailedDiagnosisIsShownInPlaceOfTheFixes(t *testing.T) {
 // siteFor returns the registered pages in front of an API that accepts any session.
 func siteFor(t *testing.T, services api.Services, register func(*web.Site)) *web.Site {
 	must := func(err error) {
-		if t.Helper(); err != nil {
+		t.Helper()
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

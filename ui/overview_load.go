@@ -122,7 +122,8 @@ func (f *clusterFacts) choose(q paging.Query, classes []string) (err error) {
 	}) // only a cursor can be invalid
 	f.urgent = urgent.Items
 	matches, candidates := q.Matcher(), f.all
-	if f.below = nil; q.Search == "" && classes == nil {
+	f.below = nil
+	if q.Search == "" && classes == nil {
 		candidates, f.below = nest(f.all)
 	}
 	f.listed, err = paging.Slice("apps", q, candidates, func(a *api.AppSummary) (paging.Key, bool) {

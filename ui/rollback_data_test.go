@@ -39,7 +39,8 @@ func TestADataRollbackOffersAChoiceOfDatabases(t *testing.T) {
 	} {
 		w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/apps/blog/releases/v1/back/data?"+query, nil)
 		r.AddCookie(&http.Cookie{Name: site.CookieName(r), Value: "session"})
-		if site.ServeHTTP(w, r); !strings.Contains(w.Body.String(), want) {
+		site.ServeHTTP(w, r)
+		if !strings.Contains(w.Body.String(), want) {
 			t.Errorf("%q: status %d: %s", query, w.Code, w.Body)
 		}
 	}

@@ -32,7 +32,8 @@ func TestAVisitToACustomDomainNeedsAConfirmation(t *testing.T) {
 		w, r := httptest.NewRecorder(), httptest.NewRequest(method, html.UnescapeString(target), strings.NewReader(form))
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 		r.AddCookie(&http.Cookie{Name: site.CookieName(r), Value: "session"})
-		if site.ServeHTTP(w, r); w.Header().Get("Refresh") != refresh {
+		site.ServeHTTP(w, r)
+		if w.Header().Get("Refresh") != refresh {
 			t.Errorf("%s %s: status %d, %v", method, form, w.Code, w.Header())
 		}
 		return w.Body.String()

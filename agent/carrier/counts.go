@@ -26,7 +26,8 @@ func (c *Counts[Owner]) Enter(o Owner, most int) bool {
 func (c *Counts[Owner]) Leave(o Owner) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.of[o]--; c.of[o] == 0 {
+	c.of[o]--
+	if c.of[o] == 0 {
 		delete(c.of, o)
 	}
 }

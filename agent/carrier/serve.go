@@ -50,7 +50,8 @@ func Serve(agent *os.File) error {
 		}
 		var o Order
 		pair := sockets(rights[:m]) // fewer than two if this process is out of descriptors
-		if err = json.Unmarshal(message[:n], &o); o.Cut {
+		err = json.Unmarshal(message[:n], &o)
+		if o.Cut {
 			for key, route := range routes.Range {
 				if both := key.([2]*net.TCPConn); route == o.Route {
 					reset(both[:]...)

@@ -134,7 +134,8 @@ func classify(c engine.Change) (cluster.DataFile, bool) {
 	case slices.ContainsFunc(strings.Split(dir, "/"), func(name string) bool { return listed(outputDirs, name) }):
 		return f, false
 	case listed(mediaExtensions, extension), isGeneratedName(c.Path):
-		if f.Kind = cluster.DataUploads; !listed(codeDirs, path.Base(dir)) && strings.Count(dir, "/") > 1 {
+		f.Kind = cluster.DataUploads
+		if !listed(codeDirs, path.Base(dir)) && strings.Count(dir, "/") > 1 {
 			f.Path = dir
 		}
 		return f, c.After > startTime

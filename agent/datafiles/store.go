@@ -257,7 +257,8 @@ func (s *Store) update(change func(*record)) error {
 	all, err := s.records()
 	for _, r := range all {
 		was := r.Pinned
-		if change(&r); r.Pinned != was {
+		change(&r)
+		if r.Pinned != was {
 			err = errors.Join(err, s.write(r))
 		}
 	}

@@ -152,7 +152,8 @@ func (c *Checker) sharedWrite(v *volume, device uint64, dir string) error {
 		w.err = c.write(dir)
 		return w.err
 	}
-	if <-w.done; w.err != nil {
+	<-w.done
+	if w.err != nil {
 		return c.write(dir)
 	}
 	return nil

@@ -113,7 +113,8 @@ func TestHungDiskIsReportedAndStartsNoMoreTests(t *testing.T) {
 		close(n.frozen)
 		n.expect(t, 0, "a1=ok a2=ok")
 		n.change(func() { n.names = nil })
-		if n.expect(t, interval, ""); len(n.volumes) > 0 {
+		n.expect(t, interval, "")
+		if len(n.volumes) > 0 {
 			t.Errorf("volumes that are gone are kept: %v", n.volumes)
 		}
 	})

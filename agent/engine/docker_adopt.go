@@ -54,7 +54,8 @@ func resolveAdoptions(all []*volume.Volume) (out []*storedVolume) {
 	for _, owner := range all {
 		var names []string
 		for v := owner; v != nil && !adopted[owner.Name] && !slices.Contains(names, v.Name); v = byName[v.Labels[labelAdopts]] {
-			if names = append(names, v.Name); v.Labels[labelAdopts] == "" {
+			names = append(names, v.Name)
+			if v.Labels[labelAdopts] == "" {
 				out = append(out, &storedVolume{volume.Volume{Name: v.Name, Mountpoint: v.Mountpoint, Labels: owner.Labels}, names,
 					offeredData(v.Labels)})
 			}

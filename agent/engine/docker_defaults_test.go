@@ -59,7 +59,8 @@ func TestDefaultVariablesYieldToConfigAndImage(t *testing.T) {
 		t.Errorf("an app's own image: %q", got)
 	}
 	before := s.Hash()
-	if s.Assignment.Commit = ""; s.Hash() != before {
+	s.Assignment.Commit = ""
+	if s.Hash() != before {
 		t.Error("an upgrade would replace running containers")
 	}
 }

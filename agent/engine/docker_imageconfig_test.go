@@ -28,7 +28,8 @@ func TestConfigIsCachedUntilTheImageIsMissing(t *testing.T) {
 		if !strings.Contains(r.URL.Path, "/images/") {
 			return
 		}
-		if inspections.Add(1); removed.Load() {
+		inspections.Add(1)
+		if removed.Load() {
 			http.Error(w, "No such image", http.StatusNotFound)
 			return
 		}
@@ -96,7 +97,8 @@ func TestConcurrentInspections(t *testing.T) {
 					})
 					synctest.Wait()
 				}
-				if callers.Wait(); calls.Load() != c.wantCalls {
+				callers.Wait()
+				if calls.Load() != c.wantCalls {
 					t.Errorf("%d inspections, want %d", calls.Load(), c.wantCalls)
 				}
 			})

@@ -38,7 +38,8 @@ func (t *term) follow(ctx context.Context, id cluster.NodeID) {
 	for {
 		dialing, cancel := context.WithTimeout(ctx, silenceLimit)
 		conn, err := t.config.Dial(dialing, id)
-		if cancel(); err == nil {
+		cancel()
+		if err == nil {
 			t.read(ctx, id, conn)
 		}
 		if wait.Sleep(ctx, redialDelay) != nil {

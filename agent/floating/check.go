@@ -27,7 +27,8 @@ func (k *Keeper) Check(ctx context.Context, list string) error {
 	}
 	defer l.close()
 	for range 2 { // a packet may be lost
-		if l.probe(ctx); wait.Sleep(ctx, probeTime/2) != nil {
+		l.probe(ctx)
+		if wait.Sleep(ctx, probeTime/2) != nil {
 			return context.Cause(ctx)
 		}
 	}

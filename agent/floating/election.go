@@ -162,10 +162,12 @@ func (e *election) view(others []cluster.NodeID, now time.Time) (v view) {
 		if !known || now.Sub(h.at) >= deadAfter {
 			continue
 		}
-		if v.live = append(v.live, h.advert); h.Holds {
+		v.live = append(v.live, h.advert)
+		if h.Holds {
 			v.direct = better(v.direct, &h.Claim)
 		}
-		if v.holder = better(v.holder, h.Heard); !h.at.Before(e.resumedAt) {
+		v.holder = better(v.holder, h.Heard)
+		if !h.at.Before(e.resumedAt) {
 			fresh++
 		}
 	}
@@ -179,7 +181,8 @@ func (e *election) view(others []cluster.NodeID, now time.Time) (v view) {
 // routers that take part.
 func (e *election) step(own fitness, others []cluster.NodeID, now time.Time) (action, advert) {
 	previous := e.steppedAt
-	if e.steppedAt = now; now.Sub(previous) >= deadAfter-advertInterval {
+	e.steppedAt = now
+	if now.Sub(previous) >= deadAfter-advertInterval {
 		e.resumedAt, e.doubtedAt, e.vacantAt, e.probedAt = now, now, time.Time{}, time.Time{}
 	}
 	v := e.view(others, now)
@@ -189,7 +192,8 @@ func (e *election) step(own fitness, others []cluster.NodeID, now time.Time) (ac
 		e.announceAt = now
 	}
 	var next action
-	switch e.blocked = false; {
+	e.blocked = false
+	switch {
 	case v.holder != nil && !e.proven: // a holder is always proven
 		e.proven, next = true, release
 	case e.holds:
@@ -238,7 +242,8 @@ func (e *election) await(own advert, v view, now time.Time) action {
 		}
 	}
 	if v.majority && e.proven {
-		if e.probedAt = (time.Time{}); now.Sub(e.vacantAt) < delay {
+		e.probedAt = (time.Time{})
+		if now.Sub(e.vacantAt) < delay {
 			return stay
 		}
 		return e.takeOver()
@@ -246,7 +251,8 @@ func (e *election) await(own advert, v view, now time.Time) action {
 	if e.probedAt.IsZero() {
 		e.probedAt = now
 	}
-	if e.blocked = now.Sub(e.rivalAt) < rivalSilence; now.Sub(e.probedAt) < probeTime+delay || now.Sub(e.rivalAt) < rivalSilence+delay {
+	e.blocked = now.Sub(e.rivalAt) < rivalSilence
+	if now.Sub(e.probedAt) < probeTime+delay || now.Sub(e.rivalAt) < rivalSilence+delay {
 		return probe
 	}
 	return e.takeOver()
@@ -260,7 +266,8 @@ func displaces(own advert, v view) bool {
 
 func (e *election) takeOver() action {
 	for _, h := range e.heard {
-		if e.epoch = max(e.epoch, h.Claim.Epoch); h.Heard != nil {
+		e.epoch = max(e.epoch, h.Claim.Epoch)
+		if h.Heard != nil {
 			e.epoch = max(e.epoch, h.Heard.Epoch)
 		}
 	}

@@ -80,7 +80,8 @@ func (l *lan) step(r *router) {
 	if a.Holds {
 		r.leasedUntil = l.now.Add(lease + time.Second)
 	}
-	if r.steps++; a.Holds && next == stay && r.steps%int(time.Duration(refresh)*renewInterval/advertInterval) == 0 {
+	r.steps++
+	if a.Holds && next == stay && r.steps%int(time.Duration(refresh)*renewInterval/advertInterval) == 0 {
 		next = announce
 	}
 	if next == release {
@@ -158,17 +159,20 @@ func TestBackupTakesOverAndKeepsTheAddress(t *testing.T) {
 			l.run(time.Minute)
 			first := l.wantOneHolder(t)
 			c.fault(l, first)
-			if l.run(c.within); !l.served() || l.target == first {
+			l.run(c.within)
+			if !l.served() || l.target == first {
 				t.Fatalf("not served by another router after %s", c.within)
 			}
 			l.run(10 * time.Second)
 			second := l.wantOneHolder(t)
 			for _, r := range l.routers {
-				if r.fitness, r.paused, r.unplugged, r.filtered = fitServer, false, false, false; r.election == nil {
+				r.fitness, r.paused, r.unplugged, r.filtered = fitServer, false, false, false
+				if r.election == nil {
 					r.start()
 				}
 			}
-			if l.run(time.Minute); l.wantOneHolder(t) != second {
+			l.run(time.Minute)
+			if l.wantOneHolder(t) != second {
 				t.Error("the address has returned to the router that failed")
 			}
 		})
@@ -194,7 +198,8 @@ func TestHolderStaysWhileOnlyBackupsFail(t *testing.T) {
 				l.run(4 * time.Second)
 				clear(l.cuts)
 				backup.filtered, backup.unplugged, backup.paused = false, false, false
-				if l.run(2 * time.Second); l.wantOneHolder(t) != holder {
+				l.run(2 * time.Second)
+				if l.wantOneHolder(t) != holder {
 					t.Fatal("the address has moved")
 				}
 			}
@@ -208,10 +213,12 @@ func TestServerTakesTheAddressFromAnAgentOnceItIsSteady(t *testing.T) {
 	server.election = nil
 	l.run(time.Minute)
 	server.start()
-	if l.run(steadyTime - time.Second); l.wantOneHolder(t) == server {
+	l.run(steadyTime - time.Second)
+	if l.wantOneHolder(t) == server {
 		t.Error("it did not wait")
 	}
-	if l.run(3 * time.Second); l.wantOneHolder(t) != server {
+	l.run(3 * time.Second)
+	if l.wantOneHolder(t) != server {
 		t.Error("it did not take over")
 	}
 }
@@ -219,7 +226,8 @@ func TestServerTakesTheAddressFromAnAgentOnceItIsSteady(t *testing.T) {
 func TestAddressOfAnotherMachineIsNotTaken(t *testing.T) {
 	l := newLAN(fitServer, fitServer, fitServer)
 	l.stranger = true
-	if l.run(time.Minute); l.takeovers != 0 || !l.routers[0].blocked {
+	l.run(time.Minute)
+	if l.takeovers != 0 || !l.routers[0].blocked {
 		t.Fatalf("%d takeovers; blocked: %t", l.takeovers, l.routers[0].blocked)
 	}
 	l.stranger = false
@@ -252,8 +260,10 @@ func TestOneRouterHoldsTheAddressAfterAnyFaults(t *testing.T) {
 		}
 		clear(l.cuts) // routers may stay down, but those that run can talk again
 		for i, r := range l.routers {
-			if r.filtered = false; i == 0 || rapid.Bool().Draw(t, "returns") {
-				if r.paused, r.unplugged = false, false; r.election == nil {
+			r.filtered = false
+			if i == 0 || rapid.Bool().Draw(t, "returns") {
+				r.paused, r.unplugged = false, false
+				if r.election == nil {
 					r.start()
 				}
 			}
@@ -262,7 +272,8 @@ func TestOneRouterHoldsTheAddressAfterAnyFaults(t *testing.T) {
 		l.wantOneHolder(t)
 		l.run(steadyTime)
 		holder := l.wantOneHolder(t)
-		if l.run(20 * time.Second); l.wantOneHolder(t) != holder {
+		l.run(20 * time.Second)
+		if l.wantOneHolder(t) != holder {
 			t.Fatalf("the address does not come to rest")
 		}
 	})

@@ -173,7 +173,8 @@ func (t *term) keepAnnounced(ctx context.Context, l link, repeat <-chan struct{}
 				return
 			}
 			t.routed = t.routed || err == nil // traffic still comes here after a repetition has failed
-			if t.hookFailure, t.hookPenalty = err, (time.Time{}); !t.routed {
+			t.hookFailure, t.hookPenalty = err, (time.Time{})
+			if !t.routed {
 				t.hookPenalty = now.Add(hookPenaltyTime)
 			}
 		})

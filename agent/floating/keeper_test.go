@@ -64,7 +64,8 @@ func (h *fakeHost) check() (err error) {
 
 func (h *fakeHost) assign(d time.Duration) error {
 	h.cloud.locked(func() {
-		if h.leasedUntil = time.Now().Add(d); d == 0 && h.cloud.routed == h {
+		h.leasedUntil = time.Now().Add(d)
+		if d == 0 && h.cloud.routed == h {
 			h.cloud.outages++
 		}
 	})
@@ -137,7 +138,8 @@ func (c *cloud) holder(t *testing.T, after time.Duration) (holder *fakeHost) {
 		if !time.Now().Before(h.leasedUntil) {
 			continue
 		}
-		if holder = h; h != c.routed {
+		holder = h
+		if h != c.routed {
 			t.Fatalf("%s has the address, but gets no traffic", h.id)
 		}
 	}
@@ -161,7 +163,8 @@ func TestLastRouterKeepsTheAddressThroughARestart(t *testing.T) {
 		c := newCloud(t, 1)
 		h := c.holder(t, 5*time.Second)
 		h.Withdraw(t.Context())
-		if h.stop(); c.holder(t, longLease-time.Second) != h || c.holder(t, 2*time.Second) != nil {
+		h.stop()
+		if c.holder(t, longLease-time.Second) != h || c.holder(t, 2*time.Second) != nil {
 			t.Errorf("the lease ended at %s", h.leasedUntil)
 		}
 	})
@@ -181,7 +184,8 @@ func TestAddressFollowsTheSettingTheRosterAndTheLink(t *testing.T) {
 		if first == second || third == first || third == second || !strings.Contains(second.Status().Problem, "eth0 is down") {
 			t.Fatalf("the holders were %s, %s and %s; status %+v", first.id, second.id, third.id, second.Status())
 		}
-		if c.locked(func() { second.down = false }); c.holder(t, 5*time.Second) != third || second.Status() != (cluster.RouterEntry{Eligible: true}) {
+		c.locked(func() { second.down = false })
+		if c.holder(t, 5*time.Second) != third || second.Status() != (cluster.RouterEntry{Eligible: true}) {
 			t.Errorf("after the repair: %+v", second.Status())
 		}
 		for _, list := range []string{"10.0.0.101,fd00::1", ""} {

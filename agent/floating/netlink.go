@@ -58,7 +58,8 @@ func parseAssignment(data []byte) (x assignment, ok bool) {
 // as their source: an IPv4 address is not the interface's first, and an IPv6 address is deprecated.
 func leaseAddress(device int, ip netip.Addr, valid time.Duration) error {
 	lifetimes := make([]byte, unix.SizeofIfaCacheinfo) // struct ifa_cacheinfo
-	if binary.NativeEndian.PutUint32(lifetimes[4:], uint32(valid/time.Second)); ip.Is4() {
+	binary.NativeEndian.PutUint32(lifetimes[4:], uint32(valid/time.Second))
+	if ip.Is4() {
 		copy(lifetimes, lifetimes[4:8])
 	}
 	_, err := execute(unix.RTM_NEWADDR, netlink.Acknowledge|netlink.Create|netlink.Replace,

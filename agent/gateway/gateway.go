@@ -121,7 +121,8 @@ func (g *Gateway) Run(ctx context.Context) error {
 		for _, stale := range known.update(all) {
 			g.config.Cut(stale)
 		}
-		if next = wait.Tick(retryTime); p.tcp != nil {
+		next = wait.Tick(retryTime)
+		if p.tcp != nil {
 			g.renewShortcuts(ctx)
 			next = time.After(roundPause)
 		}

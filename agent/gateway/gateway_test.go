@@ -171,7 +171,8 @@ func TestFailoverCutsTheOldRouteOfALinkedDatabase(t *testing.T) {
 	if stale := known.update(on("2")); !slices.Equal(stale, []string{"db@1"}) {
 		t.Errorf("stale routes after a failover: %v", stale)
 	}
-	if known.update(nil); len(known) > 0 {
+	known.update(nil)
+	if len(known) > 0 {
 		t.Errorf("without links it still knows %v", known)
 	}
 }
@@ -206,7 +207,8 @@ func TestAShortcutDoesNotPassToTheNextContainer(t *testing.T) {
 		if err := g.Watch(containers).Start(t.Context(), container); err != nil || len(set) > 0 {
 			t.Errorf("%s starts with %v, %v", container, set, err)
 		}
-		if g.renewShortcuts(t.Context()); (len(set) == 1) != (container == "blog") {
+		g.renewShortcuts(t.Context())
+		if (len(set) == 1) != (container == "blog") {
 			t.Errorf("%s has %v", container, set)
 		}
 	}

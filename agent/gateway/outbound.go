@@ -60,7 +60,8 @@ func (g *Gateway) forward(ctx context.Context, conn *net.TCPConn, from netip.Add
 				return nil
 			}
 		}
-		if _ = wait.Sleep(ctx, roundPause); ctx.Err() != nil {
+		_ = wait.Sleep(ctx, roundPause)
+		if ctx.Err() != nil {
 			g.outages.failed(linkKey{call.From, call.To}, time.Now())
 			return last
 		}

@@ -79,7 +79,8 @@ func (g *Gateway) renewShortcuts(ctx context.Context) {
 	if !slices.Equal(wanted, s.set) {
 		s.used = true
 		err := g.config.Shortcut(wanted)
-		if s.set, s.known = wanted, err == nil; err != nil {
+		s.set, s.known = wanted, err == nil
+		if err != nil {
 			g.config.Logger.Warn("shortcuts to databases were not set", "err", err)
 		}
 	}

@@ -28,7 +28,8 @@ func TestAFlowNeedsPermissionAndEndsWithItsContainer(t *testing.T) {
 		t.Fatalf("a linked app cannot send: %v", err)
 	}
 	defer conn.Close()
-	if _ = g.Watch(containers).Start(t.Context(), "shop"); conn.Send(nil) == nil {
+	_ = g.Watch(containers).Start(t.Context(), "shop")
+	if conn.Send(nil) == nil {
 		t.Error("a datagram went to the next container with that address")
 	}
 }

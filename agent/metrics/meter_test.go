@@ -69,7 +69,8 @@ func TestMeterMeasuresReplicas(t *testing.T) {
 		t.Errorf("after its end: %+v", got)
 	}
 	m.Track("a-1", 0)
-	if next(); len(m.gauges) != 0 {
+	next()
+	if len(m.gauges) != 0 {
 		t.Errorf("gauges of ended replicas are kept: %v", m.gauges)
 	}
 }

@@ -97,7 +97,8 @@ func TestOffersOverlapNothingThatIsReserved(t *testing.T) {
 			t.Errorf("%s: %v", path, err)
 		}
 	}
-	if must(t, Withdraw(n.DataDir, dir)); len(n.Status(t.Context())) > 0 {
+	must(t, Withdraw(n.DataDir, dir))
+	if len(n.Status(t.Context())) > 0 {
 		t.Error("an offer is left")
 	}
 }
@@ -109,7 +110,8 @@ func TestAHungDiskBlocksOneCallAndNoCaller(t *testing.T) {
 		for range 3 {
 			ctx, cancel := context.WithTimeout(t.Context(), ProbeTime)
 			_, err := inTurn(ctx, n, "/mnt/nas", func() (bool, error) { calls <- true; return <-disk, nil })
-			if cancel(); !errors.Is(err, ErrHung) || len(calls) != 1 {
+			cancel()
+			if !errors.Is(err, ErrHung) || len(calls) != 1 {
 				t.Errorf("%d calls: %v", len(calls), err)
 			}
 		}

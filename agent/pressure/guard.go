@@ -111,7 +111,8 @@ func (g *Guard) Run(ctx context.Context) error {
 	)
 	for pause := time.Second; g != nil && wait.Sleep(ctx, pause) == nil; {
 		all := g.list()
-		if pause = time.Second; len(all) == 0 {
+		pause = time.Second
+		if len(all) == 0 {
 			continue
 		}
 		if builds == nil {
@@ -122,7 +123,8 @@ func (g *Guard) Run(ctx context.Context) error {
 		if host.available < host.total/3 {
 			g.expose(builds)
 		}
-		if pause = host.safeFor(); host.exhausted(stalls.read(g.proc)) {
+		pause = host.safeFor()
+		if host.exhausted(stalls.read(g.proc)) {
 			g.evict(ctx, append(all, builds))
 			stalls = stallMeter{}
 		}

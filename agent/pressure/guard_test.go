@@ -56,7 +56,8 @@ func TestBuildsGoFirstAndReservedMemoryStays(t *testing.T) {
 		watches := map[string]*Watch{}
 		for i, c := range all {
 			write(t, filepath.Join(root, c.name, "cgroup.procs"), "0\n", 100+i, "\n")
-			if write(t, filepath.Join(root, c.name, "memory.stat"), "anon ", c.mib<<20, "\nfile 999999999\n"); i > 0 {
+			write(t, filepath.Join(root, c.name, "memory.stat"), "anon ", c.mib<<20, "\nfile 999999999\n")
+			if i > 0 {
 				watches[c.name] = g.Watch(engine.Container{ID: c.name}, func() Workload { return c.Workload })
 			}
 		}
@@ -64,7 +65,8 @@ func TestBuildsGoFirstAndReservedMemoryStays(t *testing.T) {
 		for i := range 6 {
 			setAvailable(50)
 			<-time.After(10 * time.Second)
-			if synctest.Wait(); len(killed) != min(i+1, 5) {
+			synctest.Wait()
+			if len(killed) != min(i+1, 5) {
 				t.Fatalf("shortage %d has led to %d kills", i+1, len(killed))
 			}
 		}

@@ -36,7 +36,8 @@ func (r *replica) runOnce(ctx, live context.Context) {
 		}
 		return
 	}
-	if r.awaitResult(ctx, live); ctx.Err() == nil {
+	r.awaitResult(ctx, live)
+	if ctx.Err() == nil {
 		r.finish(ctx)
 	}
 }
@@ -202,7 +203,8 @@ const exitNotFound = 127
 
 // finish collects the logs and reports the result, and only then removes the container.
 func (r *replica) finish(ctx context.Context) {
-	if r.preserve(ctx, r.obs.ContainerID); ctx.Err() != nil {
+	r.preserve(ctx, r.obs.ContainerID)
+	if ctx.Err() != nil {
 		return
 	}
 	r.logs.Forget(r.obs.ContainerID)

@@ -64,7 +64,8 @@ func newFolderTimes(root *os.Root) *folderTimes {
 
 // note records the entry that is written next. At maxFolderBytes, the directories that are not above it count as filled.
 func (f *folderTimes) note(h *tar.Header) {
-	if delete(f.times, h.Name); h.Typeflag != tar.TypeDir {
+	delete(f.times, h.Name)
+	if h.Typeflag != tar.TypeDir {
 		return
 	}
 	if f.bytes += len(h.Name) + folderOverheadBytes; f.bytes > maxFolderBytes {

@@ -127,7 +127,8 @@ type unending struct{ io.Reader }
 func (u unending) Read(p []byte) (int, error) {
 	n, err := u.Reader.Read(p)
 	if err == io.EOF {
-		if err = io.ErrUnexpectedEOF; n > 0 {
+		err = io.ErrUnexpectedEOF
+		if n > 0 {
 			err = nil
 		}
 	}

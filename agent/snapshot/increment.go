@@ -133,7 +133,8 @@ func (s *sender) sendFile(e *entry) error {
 		content = io.LimitReader(file, h.Size)
 	}
 	key := s.keyOf(e)
-	if s.files = append(s.files, s.next); key != (increment.Key{}) {
+	s.files = append(s.files, s.next)
+	if key != (increment.Key{}) {
 		s.known[key] = s.next
 	}
 	return s.sendEntry(key, h, content)

@@ -68,7 +68,8 @@ func (p *pass) unreadable(name string, err error) error {
 // add writes an entry if it has changed.
 func (p *pass) add(e *entry) error {
 	now := stamp{e.stat.Ino, e.stat.Size, e.stat.Ctim}
-	if p.seen[e.name] = now; e.changedAfter(p.settled) {
+	p.seen[e.name] = now
+	if e.changedAfter(p.settled) {
 		p.seen[e.name] = stamp{}
 	}
 	if e.is(unix.S_IFDIR) {

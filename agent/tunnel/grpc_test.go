@@ -104,7 +104,8 @@ func TestTunnelCarriesGRPC(t *testing.T) {
 	for limit := 3 * time.Second; len(replica.began) == 0; limit *= 2 { // a busy machine needs longer to pass the call on
 		soonOver, end := context.WithTimeout(ctx, limit)
 		_, err := client.UnaryCall(soonOver, &testpb.SimpleRequest{})
-		if end(); status.Code(err) != codes.DeadlineExceeded || ctx.Err() != nil {
+		end()
+		if status.Code(err) != codes.DeadlineExceeded || ctx.Err() != nil {
 			t.Fatalf("a deadline of %v: %v", limit, err)
 		}
 	}

@@ -49,7 +49,8 @@ func TestOnlyAResetBeforeTheEndBreaksAResponse(t *testing.T) {
 			const response = "200 OK"
 			app := &containerWriter{Conn: fixture.Dial(t, listenAs(t, func(c *net.TCPConn) {
 				_, _ = c.Read(make([]byte, 1))
-				if _, _ = io.WriteString(c, response); complete {
+				_, _ = io.WriteString(c, response)
+				if complete {
 					_ = c.CloseWrite()
 				}
 				reset(c)

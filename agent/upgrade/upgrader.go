@@ -180,7 +180,8 @@ func (u *Upgrader) Commit() (string, error) {
 	if err == nil {
 		err = replaceByLink(t.Installed, t.Staged)
 	}
-	if t.Done = true; err == nil {
+	t.Done = true
+	if err == nil {
 		err = t.write(u.config.Dir)
 	}
 	if err != nil {

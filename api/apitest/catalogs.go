@@ -28,7 +28,8 @@ func (f *Fake) Template(ctx context.Context, name string) (*api.Template, error)
 	}
 	var names []string
 	for _, t := range d.Templates {
-		if names = append(names, t.Name); t.Name == name {
+		names = append(names, t.Name)
+		if t.Name == name {
 			return &t, nil
 		}
 	}

@@ -100,7 +100,8 @@ func (f *Fake) SilenceAlerts(ctx context.Context, name cluster.AlertName,
 	now := time.Now()
 	s := cluster.Silence{Rule: name, Labels: in.Labels, Until: now.Add(in.For), By: actor(ctx), Reason: in.Reason}
 	return &s, f.write(ctx, call{"SilenceAlerts", name, in.For}, func(d *Data) error {
-		if d.Alerts.Silences = nil; in.For > 0 {
+		d.Alerts.Silences = nil
+		if in.For > 0 {
 			d.Alerts.Silences = []cluster.Silence{s}
 		}
 		_, err := d.rule(name)

@@ -104,7 +104,8 @@ func (c *rosterCache) use(r *cluster.Roster) {
 func (c *rosterCache) hasDigest(r *cluster.Roster, digest []byte) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.use(r); c.digest == nil {
+	c.use(r)
+	if c.digest == nil {
 		c.digest = rosterDigest(r)
 	}
 	return len(digest) > 0 && bytes.Equal(c.digest, digest)
@@ -117,7 +118,8 @@ func (c *rosterCache) full(r *cluster.Roster) ([]byte, error) { return c.delta(n
 func (c *rosterCache) delta(old, r *cluster.Roster) (body []byte, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.use(r); c.encoded[old] != nil {
+	c.use(r)
+	if c.encoded[old] != nil {
 		return c.encoded[old], nil
 	}
 	m := message{Roster: r}

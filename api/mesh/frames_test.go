@@ -177,7 +177,8 @@ func TestACallerNoticesThatTheServerHasFallenSilent(t *testing.T) {
 type beatingWire struct{ beats int }
 
 func (b *beatingWire) ReadMessage(ctx context.Context, v any) error {
-	if b.beats--; b.beats < 0 {
+	b.beats--
+	if b.beats < 0 {
 		<-ctx.Done()
 		return ctx.Err()
 	}

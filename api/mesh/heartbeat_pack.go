@@ -74,7 +74,8 @@ func (p *MetricsPacker) packSamples(sets []metric.SampleSet) []byte {
 		s := &sets[i]
 		header = pack.AppendStrings(pack.AppendStrings(binary.AppendVarint(header[:0], s.Born), s.Labels), s.Names)
 		ref := p.previous[string(header)]
-		if b = pack.AppendCount(b, ref); ref == 0 {
+		b = pack.AppendCount(b, ref)
+		if ref == 0 {
 			b = append(b, header...)
 		}
 		b = pack.AppendFloats(b, s.Values)

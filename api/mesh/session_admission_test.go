@@ -69,7 +69,8 @@ func TestOverloadedPortRefusesOnlySessions(t *testing.T) {
 		if !served(ALPNSession) || !served(ALPNRelay) {
 			t.Error("a session was refused although a turn became free")
 		}
-		if synctest.Wait(); len(p.admission.pending.waiting) > 0 {
+		synctest.Wait()
+		if len(p.admission.pending.waiting) > 0 {
 			t.Error("finished handshakes are still pending")
 		}
 	})

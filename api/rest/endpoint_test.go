@@ -47,7 +47,8 @@ func TestBindRefusesMethodsThatDoNotFit(t *testing.T) {
 		func(context.Context, cluster.AppName, int) (int, error) { return 0, nil },
 	} {
 		tab := &Table{}
-		if tab.Bind(&Spec{}, new(func(context.Context, *input) error), method); len(tab.errs) != 1 {
+		tab.Bind(&Spec{}, new(func(context.Context, *input) error), method)
+		if len(tab.errs) != 1 {
 			t.Errorf("%T: got %v, want one error", method, tab.errs)
 		}
 	}

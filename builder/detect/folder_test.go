@@ -104,7 +104,8 @@ func TestTheSearchForAppsIsBounded(t *testing.T) {
 func TestAComposeFileLeadsToApply(t *testing.T) {
 	for _, name := range ComposeFiles() {
 		_, err := Detect(fixture.FS(map[string]string{name: "services: {}"}))
-		if refusal(t, err, name, "each Compose service is a separate app"); !strings.HasSuffix(hintOf(err), "paas apply") {
+		refusal(t, err, name, "each Compose service is a separate app")
+		if !strings.HasSuffix(hintOf(err), "paas apply") {
 			t.Errorf("%s: the hint is %q", name, hintOf(err))
 		}
 	}

@@ -65,7 +65,8 @@ func (s Settings) addCronJobs() {
 		e, job, err := readCronEntry(raw)
 		if err == nil {
 			name := cronName(e.Command)
-			if seen[name]++; seen[name] > 1 {
+			seen[name]++
+			if seen[name] > 1 {
 				name = cluster.ProcessType(fmt.Sprintf("%s-%d", name, seen[name]))
 			}
 			err = s.addCronJob(name, e.Command, job)

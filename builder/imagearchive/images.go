@@ -114,7 +114,8 @@ func (c *collector) addManifest(document []byte, names, lists []string) (first e
 		Manifests, Layers []descriptor
 		Config            descriptor
 	}
-	if c.read++; c.read > maxImages || json.Unmarshal(document, &m) != nil {
+	c.read++
+	if c.read > maxImages || json.Unmarshal(document, &m) != nil {
 		return Refused("one of its manifests is missing or not valid")
 	}
 	for _, d := range m.Manifests {

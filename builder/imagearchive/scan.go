@@ -91,7 +91,8 @@ func (in *input) Read(p []byte) (int, error) {
 		return 0, tooLarge()
 	}
 	if err == io.EOF {
-		if err = io.ErrUnexpectedEOF; n > 0 {
+		err = io.ErrUnexpectedEOF
+		if n > 0 {
 			err = nil
 		}
 	}

@@ -58,7 +58,8 @@ func searchCode(fsys fs.FS, visit func(code []byte)) {
 	for queue := []string{"."}; len(queue) > 0; queue = queue[1:] {
 		list, _ := fs.ReadDir(fsys, queue[0])
 		for _, e := range list {
-			if entries++; entries > maxSearchedEntries || readBytes > maxSearchedBytes {
+			entries++
+			if entries > maxSearchedEntries || readBytes > maxSearchedBytes {
 				return
 			}
 			switch name := e.Name(); {

@@ -80,7 +80,8 @@ func FuzzAssembleStaysInItsLayer(f *testing.F) {
 	f.Add(`{"type":1,"name":"up/outside","size":99}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		var out strings.Builder
-		if _ = assemble(t.Context(), &out, strings.NewReader(text), root); strings.Contains(out.String(), digestOf(nil)) {
+		_ = assemble(t.Context(), &out, strings.NewReader(text), root)
+		if strings.Contains(out.String(), digestOf(nil)) {
 			t.Error("read a file outside the layer")
 		}
 	})

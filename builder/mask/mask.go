@@ -38,7 +38,8 @@ func (m *Masker) AddPassword(value string) { m.add(value, len("false")+1) }
 func (m *Masker) add(value string, minLength int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.replacer = nil; m.secrets == nil {
+	m.replacer = nil
+	if m.secrets == nil {
 		m.secrets = map[string]bool{}
 	}
 	parts := strings.Split(value, "\n")

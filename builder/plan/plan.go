@@ -113,14 +113,16 @@ func decide(fsys fs.FS, s detect.Settings, app App) (p *Plan, err error) {
 	if s, err = s.WithPlatform(fsys); err != nil {
 		return &Plan{Settings: s}, err
 	}
-	if p = (&Plan{Settings: s, Warnings: slices.Clone(s.Platform.Warnings), Fixes: slices.Clone(s.Platform.Fixes)}); !s.Legacy {
+	p = (&Plan{Settings: s, Warnings: slices.Clone(s.Platform.Warnings), Fixes: slices.Clone(s.Platform.Fixes)})
+	if !s.Legacy {
 		p.Detection = schema.LatestDetection
 	}
 	found, rival, err := recipe.Choose(fsys, s, app.Name)
 	if err != nil {
 		return p, err
 	}
-	if p.Found = found; rival != "" {
+	p.Found = found
+	if rival != "" {
 		p.warn("%s", rival)
 	}
 	if preferred, note := s.PreferImageCommand(fsys, found); note != "" {

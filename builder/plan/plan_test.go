@@ -35,7 +35,8 @@ func outcome(p *Plan, err error) string {
 }
 
 func build(p *Plan) (text string) {
-	if text = fmt.Sprintln(p.Found); p.Recipe != nil {
+	text = fmt.Sprintln(p.Found)
+	if p.Recipe != nil {
 		text += "context " + p.Recipe.Context + "\n" + p.Recipe.Render(recipe.Options{Base: p.Recipe.Bases[0], Classic: true}).Text
 	}
 	all, _ := p.Settings.Processes(p.Found.Method, detect.ImageFacts{Command: []string{"cmd"}, Entrypoint: []string{"entry"}})

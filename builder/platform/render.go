@@ -50,7 +50,8 @@ func skipRenderHousekeeping(s value) {
 
 func renderWeb(d *Description, s value) {
 	skipRenderHousekeeping(s)
-	if d.Runtime = Native; cmp.Or(s.at("runtime").peek(), s.at("env").peek()) == "docker" {
+	d.Runtime = Native
+	if cmp.Or(s.at("runtime").peek(), s.at("env").peek()) == "docker" {
 		d.Runtime, d.Dockerfile = Docker, s.at("dockerfilePath").text()
 	}
 	d.Folder = path.Join(s.at("rootDir").text(), s.at("dockerContext").text())

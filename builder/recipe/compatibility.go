@@ -101,7 +101,8 @@ func (s source) suitPython(chosen Release, packages string) Release {
 	}
 	pins, least := map[string][]string{}, map[string]string{}
 	for _, m := range pythonPinRE().FindAllStringSubmatch(strings.ToLower(packages), -1) {
-		if least[m[1]] = m[3]; m[2]+m[4] == "" { // exact, and not only for some releases
+		least[m[1]] = m[3]
+		if m[2]+m[4] == "" { // exact, and not only for some releases
 			pins[strings.ReplaceAll(m[1], "_", "-")] = []string{m[3]} // of several, a lock file has the newest last
 		}
 	}
@@ -166,7 +167,8 @@ const maxLockedVersions = 20
 func lockedVersions(lock, name string) (versions []string) {
 	for len(versions) < maxLockedVersions {
 		before, after, found := strings.Cut(lock, name)
-		if lock = after; !found {
+		lock = after
+		if !found {
 			break
 		}
 		if !hasEnding(before, []string{`"`, "\n", "  ", " /", "node_modules/", " '"}) {

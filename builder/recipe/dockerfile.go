@@ -153,7 +153,8 @@ func (d *dockerfile) createAppFolder(user int) {
 func (d *dockerfile) start(command []string) {
 	d.line("ENV PORT=%d", cluster.DefaultPort)
 	d.line("EXPOSE %d", cluster.DefaultPort)
-	if d.web = command; len(command) > 0 {
+	d.web = command
+	if len(command) > 0 {
 		d.line("CMD %s", jsonArray(command))
 	}
 }

@@ -133,7 +133,8 @@ func (j *javaApp) findProgram(src source) (text string, err error) {
 			}
 		}
 	}
-	if j.module = "."; src.settings.DefinesWeb() && j.called != "" {
+	j.module = "."
+	if src.settings.DefinesWeb() && j.called != "" {
 		j.pack = javaPackaging{task: "build -x test"}
 		return root, nil
 	}

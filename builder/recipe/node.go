@@ -141,7 +141,8 @@ func planNode(src source) (*Recipe, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n.tool = toolOf(n.root, root); w != nil {
+	n.tool = toolOf(n.root, root)
+	if w != nil {
 		n.dependencies = n.buildDependencies(root, p)
 	}
 	if err := n.planInstall(root); err != nil {

@@ -17,7 +17,8 @@ func planShell(src source) (*Recipe, error) {
 		packages = append(packages, shell)
 	}
 	if !src.settings.DefinesWeb() {
-		if start = []string{cmp.Or(shell, "bash"), detect.StartScript}; !detect.IsFile(src, detect.StartScript) {
+		start = []string{cmp.Or(shell, "bash"), detect.StartScript}
+		if !detect.IsFile(src, detect.StartScript) {
 			return nil, detect.NoStartCommand("detect").Because("found no %s", detect.StartScript).
 				WithHint(`add it, or a Procfile with a line such as "web: ./server"`)
 		}

@@ -36,7 +36,8 @@ func TestLibrariesAreOptional(t *testing.T) {
 		t.Errorf("LacksPackages must match only the output, not the step:\n%s%s", out, d.text.String())
 	}
 	again := dockerfile{Options: Options{Retry: "a1"}}
-	if again.installMissing("libpq5"); !strings.HasPrefix(again.text.String(), "ARG PACKAGE_RETRY=a1\nRUN ") {
+	again.installMissing("libpq5")
+	if !strings.HasPrefix(again.text.String(), "ARG PACKAGE_RETRY=a1\nRUN ") {
 		t.Errorf("the step does not depend on the retry token:\n%s", again.text.String())
 	}
 }

@@ -76,7 +76,8 @@ func (r *Registry) KeepAssets(ctx context.Context, image, previous cluster.Image
 		return kept, err
 	}
 	files, sizeBytes, omitted := a.choose(had, has, old.own)
-	if kept.Files, kept.Omitted = len(files), omitted; len(files) == 0 {
+	kept.Files, kept.Omitted = len(files), omitted
+	if len(files) == 0 {
 		return kept, nil
 	}
 	maps.Copy(had, has) // the directories of the new image keep their owners and modes

@@ -50,7 +50,8 @@ func TestOnlyMissingAssetsAreKeptAndOnlyForAWhile(t *testing.T) {
 		var got []string
 		if p, _ := r.contents.parts(kept.Image.Manifest()); p.own < len(p.layers) {
 			err = r.contents.walk(t.Context(), p.layers[p.own], func(_ string, h *tar.Header, _ io.Reader) error {
-				if got = append(got, h.Name); h.Uid != 7 {
+				got = append(got, h.Name)
+				if h.Uid != 7 {
 					t.Errorf("%s has lost its owner", h.Name)
 				}
 				return nil

@@ -72,7 +72,8 @@ func (c *compressor) Write(p []byte) (n int, err error) {
 		in := &c.ring[c.current].in
 		part := p[n:min(len(p), n+blockBytes-in.Len())]
 		in.Write(part)
-		if n += len(part); in.Len() == blockBytes {
+		n += len(part)
+		if in.Len() == blockBytes {
 			err = c.advance()
 		}
 	}

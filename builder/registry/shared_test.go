@@ -80,7 +80,8 @@ func TestSharedLayerIsReadOnlyWhenItsBlobIsMissing(t *testing.T) {
 	all.Go(func() { r.mustShare(t, "apps/a", layer, layer) })
 	all.Go(func() { r.mustShare(t, "apps/b", layer) })
 	err := r.Prepare(t.Context(), []SharedLayer{layer})
-	if all.Wait(); err != nil || reads.Load() != 1 {
+	all.Wait()
+	if err != nil || reads.Load() != 1 {
 		t.Fatalf("%d reads, %v", reads.Load(), err)
 	}
 	blob := r.contents.file(cluster.Content{Digest: r.contents.indexed(layer.DiffID).Digest})
@@ -91,7 +92,8 @@ func TestSharedLayerIsReadOnlyWhenItsBlobIsMissing(t *testing.T) {
 	} {
 		reads.Store(0)
 		err := lose()
-		if r.mustShare(t, "apps/a", layer); err != nil || reads.Load() != 1 {
+		r.mustShare(t, "apps/a", layer)
+		if err != nil || reads.Load() != 1 {
 			t.Errorf("%s: %d reads, %v", name, reads.Load(), err)
 		}
 	}

@@ -38,7 +38,8 @@ func (s *contents) tree(ctx context.Context, layers []cluster.Content, first int
 		err := s.walk(ctx, layers[i], func(name string, h *tar.Header, _ io.Reader) error {
 			base, whiteout := strings.CutPrefix(path.Base(name), ".wh.")
 			opaque := whiteout && base == ".wh..opq"
-			if name = path.Dir(name); !opaque {
+			name = path.Dir(name)
+			if !opaque {
 				name = path.Join(name, base)
 			}
 			if name != dir && !below(name, dir) && !below(dir, name) {

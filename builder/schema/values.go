@@ -49,7 +49,8 @@ func (k Key) Export(record any) any {
 	if k.Field == "" || field.IsZero() {
 		return nil
 	}
-	switch field = reflect.Indirect(field); k.Type {
+	field = reflect.Indirect(field)
+	switch k.Type {
 	case String:
 		return fmt.Sprint(field)
 	case Duration:

@@ -31,7 +31,8 @@ func parseHeaders(l *ruleLines) []headerBlock {
 	l.each(func(line string) {
 		if isTarget(line) {
 			path, reason := parsePattern(line)
-			if block = usable; reason != "" {
+			block = usable
+			if reason != "" {
 				block = unusable
 				l.skip(reason)
 				return

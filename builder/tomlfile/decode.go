@@ -29,7 +29,8 @@ func (e *LimitError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, 
 func Decode(text string, v any) error {
 	s := scanner{line: 1}
 	for rest := text; rest != ""; {
-		switch rest = rest[s.next(rest):]; {
+		rest = rest[s.next(rest):]
+		switch {
 		case s.dots >= MaxNesting || s.depth > MaxNesting:
 			return &LimitError{s.line, fmt.Sprintf("nested more than %d levels deep", MaxNesting)}
 		case s.keyBytes > maxKeyBytes:
@@ -77,7 +78,8 @@ func (s *scanner) next(text string) int {
 		s.depth++
 		s.enclosing[s.depth], s.keys[s.depth], s.keyBytes = outer, outer, s.keyBytes+outer
 	case ']', '}':
-		if s.depth = max(s.depth-1, 0); !s.inValue && s.bytes > 0 {
+		s.depth = max(s.depth-1, 0)
+		if !s.inValue && s.bytes > 0 {
 			s.enclosing[0], s.keyBytes = name, s.keyBytes+name*(s.dots+1)
 		}
 	case ',':

@@ -45,7 +45,8 @@ func (w *Worker) serveFollow(out http.ResponseWriter, r *http.Request, id string
 	begun := false
 	err = w.Follow(r.Context(), id, from, func(e Event) error {
 		data, err := Encode(e)
-		if begun = true; err == nil {
+		begun = true
+		if err == nil {
 			_, err = out.Write(data)
 		}
 		if err == nil && e.Pulse {

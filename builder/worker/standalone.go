@@ -151,7 +151,8 @@ func (s *Standalone) build(ctx context.Context, order Order) (*builder.Result, e
 func (s *Standalone) Measured(spaces []cluster.Space) {
 	s.mu.Lock()
 	judged, changed := cluster.JudgeSpaces(s.spaces, spaces)
-	if s.spaces = judged; worstLevel(judged) != cluster.SpaceFull {
+	s.spaces = judged
+	if worstLevel(judged) != cluster.SpaceFull {
 		s.roomAt = time.Now()
 	}
 	stillFull := time.Since(s.roomAt) > trimTime
@@ -182,7 +183,8 @@ func (s *Standalone) trim(ctx context.Context, b *builder.Builder) {
 		}
 		keep, level := s.imagesToKeep()
 		err := b.Retain(ctx, keep)
-		switch pause = trimInterval; level {
+		pause = trimInterval
+		switch level {
 		case cluster.SpaceTight:
 			err = errors.Join(err, b.Trim(ctx), b.FreeEngine(ctx, nil, 24*time.Hour))
 		case cluster.SpaceFull: // the cache of a build that is just ending can only be removed afterwards

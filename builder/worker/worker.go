@@ -73,7 +73,8 @@ func (w *Worker) Start(ctx context.Context, id string, order Order, source io.Re
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.stopped || w.jobs[id] != nil {
-		if w.discard(dir); w.stopped {
+		w.discard(dir)
+		if w.stopped {
 			return errStopped
 		}
 		return nil

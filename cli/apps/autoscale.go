@@ -166,7 +166,8 @@ func setAutoscale(ctx context.Context, in *command.Invocation) error {
 func joinSchedule(parts []string) (lines []string) {
 	line := ""
 	for _, part := range parts {
-		if line += part; strings.Contains(part, "=") {
+		line += part
+		if strings.Contains(part, "=") {
 			lines, line = append(lines, line), ""
 		} else if line != "" {
 			line += ","

@@ -28,7 +28,8 @@ func reuseLogin(ctx context.Context, in *command.Invocation, t *command.Target, 
 		}
 	}
 	// Git remotes find their context by its servers. One with a host name must therefore stay.
-	if t.Others = known.Others; !in.IsSet("name") && slices.Contains(known.Others, strings.TrimPrefix(known.Server, "https://")) {
+	t.Others = known.Others
+	if !in.IsSet("name") && slices.Contains(known.Others, strings.TrimPrefix(known.Server, "https://")) {
 		t.Name = known.Name
 	}
 	return true

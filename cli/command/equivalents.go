@@ -141,13 +141,15 @@ func readForeign(root *Verb, words []string) foreignLine {
 			l.words = append(l.words, rest[i])
 		case IsFlag(name):
 			f := shared[strings.TrimLeft(name, "-")]
-			if ended = ended || f == nil; f != nil && TakesValue(f) && len(f.Names()) > 1 {
+			ended = ended || f == nil
+			if f != nil && TakesValue(f) && len(f.Names()) > 1 {
 				name = "-" + f.Names()[1]
 			}
 			if !joined && i+1 < len(rest) && !IsFlag(rest[i+1]) && (f == nil || TakesValue(f)) {
 				value, i = rest[i+1], i+1
 			}
-			if l.values[name] = value; own[strings.TrimLeft(name, "-")] == nil {
+			l.values[name] = value
+			if own[strings.TrimLeft(name, "-")] == nil {
 				l.unknown = append(l.unknown, name)
 			}
 		}

@@ -130,7 +130,8 @@ func (in *Invocation) run(ctx context.Context) error {
 // runFor runs the verb as if --app had selected the app. With --json, it returns the last value instead of printing it.
 func (in *Invocation) runFor(ctx context.Context, app cluster.AppName) (result json.RawMessage, err error) {
 	one, program, out, printed := *in, *in.Program, *in.Out, &bytes.Buffer{}
-	if one.Program, program.Out = &program, &out; out.JSON {
+	one.Program, program.Out = &program, &out
+	if out.JSON {
 		out.Out = printed
 	}
 	one.App, one.Source, one.Project = app, "--project", ""

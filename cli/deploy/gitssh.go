@@ -43,7 +43,8 @@ func sshAddress(servers []api.SSHServer, host string) (address string) {
 		if own == host {
 			return s.Address
 		}
-		if ports = append(ports, port); address == "" {
+		ports = append(ports, port)
+		if address == "" {
 			address = s.Address
 		}
 	}

@@ -36,7 +36,8 @@ func readFix(in *command.Invocation, request *api.Rollback) error {
 	port, badPort := in.Port()
 	memory, badMemory := in.Memory()
 	env, err := retryVariables(in, request)
-	if request.Port, request.MemoryBytes = port, memory; len(env) > 0 {
+	request.Port, request.MemoryBytes = port, memory
+	if len(env) > 0 {
 		request.Config = &api.ChangeConfig{Set: env}
 	}
 	if !request.Again && (in.IsSet("port") || in.IsSet("memory") || in.IsSet("env")) {

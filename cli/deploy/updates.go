@@ -150,7 +150,8 @@ func setUpdates(ctx context.Context, in *command.Invocation) error {
 		} else if err != nil {
 			return err
 		}
-		if changed = append(changed, *now); s.FromFile && now.Policy != s.Policy {
+		changed = append(changed, *now)
+		if s.FromFile && now.Policy != s.Policy {
 			in.Out.Warnf("the Compose file sets the policy of %s, so the next apply restores %s", s.App, s.Policy)
 		}
 	}

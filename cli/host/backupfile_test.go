@@ -23,7 +23,8 @@ func TestBackupProgressShowsItsSize(t *testing.T) {
 		said = nil
 		small := &sizeReporter{interval: time.Second, report: g.report}
 		_, _ = small.Write(make([]byte, 1<<20))
-		if small.end(); said != nil {
+		small.end()
+		if said != nil {
 			t.Errorf("a small one said %q", said)
 		}
 	})

@@ -160,7 +160,8 @@ func isEssential(st *cluster.State, self cluster.NodeID) bool {
 	others, up := 0, 0
 	for n := range st.Nodes() {
 		if n.Server && n.ID != self {
-			if others++; n.State == cluster.NodeUp {
+			others++
+			if n.State == cluster.NodeUp {
 				up++
 			}
 		}

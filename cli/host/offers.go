@@ -21,7 +21,8 @@ func offersDir(in *command.Invocation) (dir string, err error) {
 		return "", cluster.Errorf(cluster.KindForbidden, "volume_location", "only root can manage the offers of a node").
 			WithHint("run this command with sudo, on the node")
 	}
-	if dir, err = in.DataDir(); in.String("data") == "" && service.Installed() {
+	dir, err = in.DataDir()
+	if in.String("data") == "" && service.Installed() {
 		dir, err = service.InstalledDataDir()
 	}
 	if err == nil && !command.IsDataDir(dir) {

@@ -107,7 +107,8 @@ func (l *lifecycle) run(ctx context.Context, a *agent.Agent, serve func(ctx cont
 		select {
 		case <-running.Done():
 		case <-ctx.Done():
-			if a.Withdraw(running); l.in.Env("NOTIFY_SOCKET") != "" && service.Restarting(running) {
+			a.Withdraw(running)
+			if l.in.Env("NOTIFY_SOCKET") != "" && service.Restarting(running) {
 				a.AnnounceRestart(running)
 			}
 		case <-l.upgrader.Restart():

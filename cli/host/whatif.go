@@ -51,7 +51,8 @@ func printWhatIf(o *display.Output, w *api.WhatIf) {
 	gap := ""
 	section := func(heading string, rows [][]string) {
 		o.Page(gap + heading + "\n")
-		if gap = "\n"; len(rows) > 0 {
+		gap = "\n"
+		if len(rows) > 0 {
 			o.Table([]string{"NAME", "RESULT", "DETAILS"}, rows)
 		}
 	}
@@ -113,7 +114,8 @@ func lossHeading(l *api.LossForecast, nodes int) string {
 	if l.Worst != "" && nodes > 1 {
 		text += fmt.Sprintf(" (the worst %s to lose)", l.Worst)
 	}
-	if text += ", " + l.Summary + "."; l.Untried > 0 {
+	text += ", " + l.Summary + "."
+	if l.Untried > 0 {
 		text += fmt.Sprintf(" Not tried: %s with a lower estimated risk.", format.Count(l.Untried, string(l.Worst)))
 	}
 	return text

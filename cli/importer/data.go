@@ -68,7 +68,8 @@ func importData(ctx context.Context, in *command.Invocation) (err error) {
 			return err
 		}
 	}
-	if err = m.move(ctx); ctx.Err() != nil {
+	err = m.move(ctx)
+	if ctx.Err() != nil {
 		return display.Interrupted("the import is not complete, and the project on paas may be stopped; the old platform is unchanged",
 			"start it again: "+in.RetryLine())
 	} else if err != nil {
@@ -194,7 +195,8 @@ func (m *mover) pauseJobs(ctx context.Context, p *api.ProjectInfo) error {
 				jobs = append(jobs, t)
 			}
 		}
-		if slices.Sort(jobs); len(jobs) == 0 {
+		slices.Sort(jobs)
+		if len(jobs) == 0 {
 			continue
 		}
 		if _, err := m.Client.Stop(ctx, app.Name, api.Stop{Types: jobs}); err != nil {

@@ -51,7 +51,8 @@ func openEngine(ctx context.Context, in *command.Invocation, destination string)
 	probe := []string{"docker", "version", "--format", "{{.Server.Version}}"}
 	err = e.run(ctx, "", io.Discard, probe...)
 	if _, ran := errors.AsType[*exitError](err); ran && e.ssh != nil {
-		if e.sudo = []string{"sudo", "-n"}; e.run(ctx, "", io.Discard, probe...) == nil {
+		e.sudo = []string{"sudo", "-n"}
+		if e.run(ctx, "", io.Discard, probe...) == nil {
 			return e, nil
 		}
 	}
@@ -89,7 +90,8 @@ func (e *engine) run(ctx context.Context, input string, w io.Writer, argv ...str
 	defer cancel(nil)
 	messages, code := &ssh.Tail{}, 0
 	out := cancellingWriter{w, cancel}
-	if argv = slices.Concat(e.sudo, argv); e.ssh != nil {
+	argv = slices.Concat(e.sudo, argv)
+	if e.ssh != nil {
 		for i, word := range argv {
 			argv[i] = format.ShellQuote(word)
 		}
@@ -97,7 +99,8 @@ func (e *engine) run(ctx context.Context, input string, w io.Writer, argv ...str
 	} else {
 		cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), out, messages
-		if err = cmd.Run(); cmd.ProcessState != nil && cmd.ProcessState.ExitCode() > 0 {
+		err = cmd.Run()
+		if cmd.ProcessState != nil && cmd.ProcessState.ExitCode() > 0 {
 			code, err = cmd.ProcessState.ExitCode(), nil
 		}
 	}

@@ -83,7 +83,8 @@ func (m *mover) count(service, action string) *counter {
 }
 
 func (c *counter) Write(p []byte) (int, error) {
-	if c.bytes += int64(len(p)); time.Since(c.last) >= progressInterval {
+	c.bytes += int64(len(p))
+	if time.Since(c.last) >= progressInterval {
 		c.last = time.Now()
 		c.report(c.bytes)
 	}

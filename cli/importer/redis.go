@@ -180,7 +180,8 @@ func (f *rdbWriter) begin(version uint16) {
 	if f.begun {
 		return
 	}
-	if f.begun = true; version >= valkeyRDBVersion {
+	f.begun = true
+	if version >= valkeyRDBVersion {
 		fmt.Fprintf(f.w, "VALKEY%03d", version)
 	} else {
 		fmt.Fprintf(f.w, "REDIS%04d", version)

@@ -116,7 +116,8 @@ func (m *mover) switchSteps() (steps []string) {
 			"paas import data " + display.ShellWord(m.dir)
 	}
 	steps = append(steps, step)
-	if step = "Change these DNS records:"; slices.ContainsFunc(r.Records, func(d dnsRecord) bool { return d.Record != "" }) {
+	step = "Change these DNS records:"
+	if slices.ContainsFunc(r.Records, func(d dnsRecord) bool { return d.Record != "" }) {
 		for _, d := range r.Records {
 			step += "\n" + string(d.Host) + ": " + cmp.Or(d.Record, "it points here already")
 		}

@@ -96,7 +96,8 @@ func (l *listing) read(in *tar.Reader, out *tar.Writer, rename func(string) (str
 		} else if !wanted {
 			continue
 		}
-		if h.Name, h.Format = name, tar.FormatPAX; h.Typeflag == tar.TypeLink {
+		h.Name, h.Format = name, tar.FormatPAX
+		if h.Typeflag == tar.TypeLink {
 			h.Linkname, _ = rename(h.Linkname)
 		}
 		if err := out.WriteHeader(h); err != nil {
@@ -104,7 +105,8 @@ func (l *listing) read(in *tar.Reader, out *tar.Writer, rename func(string) (str
 		}
 		hash := sha256.New()
 		n, err := io.Copy(io.MultiWriter(out, hash), in)
-		if l.bytes += n; err != nil {
+		l.bytes += n
+		if err != nil {
 			return err
 		}
 		switch h.Typeflag {

@@ -35,7 +35,8 @@ func followAddress(ctx context.Context, v *verification) error {
 		if err != nil || old.Data != "" || old.Server == now.Server || !files.SameCluster(name, now) {
 			continue
 		}
-		if now.Token = old.Token; responds(ctx, in, old) || !responds(ctx, in, now) {
+		now.Token = old.Token
+		if responds(ctx, in, old) || !responds(ctx, in, now) {
 			continue
 		}
 		if err := files.Change(func(f *command.ContextFile, _ *command.CredentialFile) error {

@@ -159,7 +159,8 @@ func (s *server) release(ctx context.Context, in inApp, change func(context.Cont
 
 // follow waits for the deployment of res, if it has one. res may be nil.
 func (s *server) follow(ctx context.Context, op *operation, res *api.DeployResult) error {
-	if op.record(res); res == nil || res.Deployment == "" {
+	op.record(res)
+	if res == nil || res.Deployment == "" {
 		return nil
 	}
 	return s.client.WatchDeployment(ctx, op.apps[0], res.Deployment, op.report)

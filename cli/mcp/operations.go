@@ -150,7 +150,8 @@ func (s *server) snapshot(op *operation) (outcome, error) {
 	case stateInProgress:
 		o.Next = fmt.Sprintf("it continues; call status with wait for app %s", cmp.Or(o.App, op.apps[0]))
 	case stateFailed:
-		if o.Error = s.problemOf(op.err); len(o.Log) == 0 {
+		o.Error = s.problemOf(op.err)
+		if len(o.Log) == 0 {
 			o.Log = op.output
 		}
 		o.Log = lastLines(o.Log)
@@ -173,14 +174,16 @@ func (s *server) perform(ctx context.Context, apps []cluster.AppName, work func(
 		defer cancel()
 		err := work(working, op)
 		op.update(func(o *outcome) {
-			if o.State, op.err = stateSucceeded, err; err != nil {
+			o.State, op.err = stateSucceeded, err
+			if err != nil {
 				o.State = stateFailed
 			}
 		})
 	}()
 	waiting, stop := context.WithTimeout(ctx, patience)
 	defer stop()
-	if op.wait(waiting); ctx.Err() != nil {
+	op.wait(waiting)
+	if ctx.Err() != nil {
 		cancel()
 		return nil, ctx.Err()
 	}

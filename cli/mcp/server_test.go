@@ -255,7 +255,8 @@ func TestLongResultsContinueWithACursor(t *testing.T) {
 			if err := json.Unmarshal([]byte(text), &page); err != nil {
 				s.t.Fatal(err)
 			}
-			if got = append(got, page.Lines...); page.Cursor == "" {
+			got = append(got, page.Lines...)
+			if page.Cursor == "" {
 				break
 			}
 			text, _ = s.call("more", fmt.Sprintf(`{"cursor":%q}`, page.Cursor))
@@ -308,7 +309,8 @@ func TestCancellingACallOrTheSessionEndsTheBuild(t *testing.T) {
 			s.t.Errorf("the build outlived its call: %v", err)
 		}
 		s.call("deploy", `{}`, "in_progress")
-		if _ = s.Close(); <-s.fake.ended == nil {
+		_ = s.Close()
+		if <-s.fake.ended == nil {
 			s.t.Error("the build outlived the session")
 		}
 	})

@@ -137,7 +137,8 @@ func metrics(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(all, func(o *display.Output) {
-		if printCharts(o, all, at); len(all) == 0 && in.Arg(0) != "" {
+		printCharts(o, all, at)
+		if len(all) == 0 && in.Arg(0) != "" {
 			suggestMetrics(ctx, in, at)
 		}
 	})

@@ -62,7 +62,8 @@ func proxy(ctx context.Context, in *command.Invocation) error {
 		if err != nil {
 			return err
 		}
-		if instance = string(cluster.ProcessWeb); app.Service != nil {
+		instance = string(cluster.ProcessWeb)
+		if app.Service != nil {
 			instance = string(app.Service.Process())
 		} else if (app.Project != nil || app.Child != nil) && app.Scaled(cluster.ProcessMain) > 0 {
 			instance = string(cluster.ProcessMain)

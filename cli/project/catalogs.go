@@ -109,7 +109,8 @@ func updateCatalogs(ctx context.Context, in *command.Invocation) error {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case err != nil:
-			if failure = cmp.Or(failure, err); len(all) > 1 {
+			failure = cmp.Or(failure, err)
+			if len(all) > 1 {
 				in.Out.Warnf("catalog %s was not updated: %s", old.Name, summary(err))
 			}
 		case in.Out.JSON:

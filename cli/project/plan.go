@@ -105,7 +105,8 @@ func (s *selection) useTemplate(ctx context.Context, in *command.Invocation) (er
 			return err
 		}
 		data, err := io.ReadAll(io.LimitReader(f, maxEnvFileBytes))
-		if _ = f.Close(); err != nil {
+		_ = f.Close()
+		if err != nil {
 			return cluster.Invalid("file", "cannot read %.200q", name).Because("%v", err).WithHint("pass a file with one KEY=value per line")
 		}
 		s.dotenv = append(s.dotenv, command.DecodeText(data)+"\n"...)

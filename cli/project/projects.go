@@ -199,7 +199,8 @@ func destroyProject(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(info.ProjectSummary, func(o *display.Output) {
-		if o.Done("destroyed project %s", name); len(info.Volumes) > 0 && !in.Bool("data") {
+		o.Done("destroyed project %s", name)
+		if len(info.Volumes) > 0 && !in.Bool("data") {
 			o.Notef("Its volumes are kept.\n")
 			o.Next("paas volumes list --all")
 		}

@@ -200,7 +200,8 @@ func showTemplate(ctx context.Context, in *command.Invocation) error {
 		if t.Catalog != "" && o.OutTTY {
 			t.Compose = format.PlainText(t.Compose)
 		}
-		if o.Printf("%s", t.Compose); len(t.Files) > 0 {
+		o.Printf("%s", t.Compose)
+		if len(t.Files) > 0 {
 			o.Notef("It also has %s.\n", strings.Join(slices.Sorted(maps.Keys(t.Files)), ", "))
 			o.Next("paas templates " + t.Name + " --save DIR")
 		}

@@ -224,7 +224,8 @@ func create(ctx context.Context, in *command.Invocation) error {
 func showChange(in *command.Invocation, r *api.ReviewInfo) error {
 	return in.Print(r, func(o *display.Output) {
 		o.Done("the review app of %s is %s", r.ID.Describe(), r.State)
-		if explain(o, in.Unit(), *r); r.Reason == "" {
+		explain(o, in.Unit(), *r)
+		if r.Reason == "" {
 			o.Next("paas reviews " + in.Unit().Flag())
 		}
 	})

@@ -239,7 +239,8 @@ func releaseWithout(ctx context.Context, in *command.Invocation, to cluster.AppN
 // finishLink prints text, and follows the resulting deployment if there is one.
 func finishLink(ctx context.Context, in *command.Invocation, res *api.DeployResult, text string) error {
 	if !in.Out.JSON && !in.JSONStream() {
-		if in.Out.Done("%s", text); res.Deployment == "" {
+		in.Out.Done("%s", text)
+		if res.Deployment == "" {
 			return nil
 		}
 	}

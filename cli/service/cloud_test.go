@@ -19,7 +19,8 @@ func newMachineBehindNAT(t *testing.T) *machine {
 func TestPrivateAddressBecomesTheDomainOnlyWithAWarning(t *testing.T) {
 	m := newMachineBehindNAT(t)
 	m.refuses(Request{Set: []Flag{{"acme-email", "ops@example.com"}}}, "10.0.0.5 is a private address")
-	if m.install(Request{}); !strings.Contains(m.notes.String(), "10-0-0-5.sslip.io works only within its network") {
+	m.install(Request{})
+	if !strings.Contains(m.notes.String(), "10-0-0-5.sslip.io works only within its network") {
 		t.Errorf("notes: %s", &m.notes)
 	}
 }

@@ -94,7 +94,8 @@ func (in *installation) inspect(ctx context.Context) (err error) {
 			in.previous, _ = in.Inspect(ctx, in.path(binaryOf(in.unit)))
 		}
 	}
-	if in.binary = BinaryPath; in.Self.Packaged {
+	in.binary = BinaryPath
+	if in.Self.Packaged {
 		in.binary = in.Self.Path
 		return nil
 	}

@@ -58,7 +58,8 @@ func TestDockerComesOnlyFromDistributionsThatHaveIt(t *testing.T) {
 	m.put("/etc/os-release", "ID=\"rocky\"\nID_LIKE=\"rhel centos fedora\"\n")
 	m.refuses(withDomain, "Docker is not installed")
 	m.put("/etc/os-release", "ID=fedora\n")
-	if m.install(withDomain); m.ran[0] != "dnf install --quiet --assumeyes moby-engine" {
+	m.install(withDomain)
+	if m.ran[0] != "dnf install --quiet --assumeyes moby-engine" {
 		t.Errorf("ran %v", m.ran)
 	}
 }
@@ -108,11 +109,13 @@ func TestPackagedBinaryRunsInPlaceAndIsRestartedAfterItsUpgrade(t *testing.T) {
 	m := newMachine(t)
 	m.Self.Path, m.Self.Packaged = "/usr/bin/paas", true
 	m.put("/usr/bin/paas", "binary 1")
-	if m.install(withDomain); m.exists(BinaryPath) || binaryOf(m.get(UnitPath)) != "/usr/bin/paas" {
+	m.install(withDomain)
+	if m.exists(BinaryPath) || binaryOf(m.get(UnitPath)) != "/usr/bin/paas" {
 		t.Errorf("files:\n%s", m.files())
 	}
 	m.put("/usr/bin/paas", "binary 2")
-	if m.install(Request{}); !slices.Equal(m.ran, []string{"systemctl restart paas"}) {
+	m.install(Request{})
+	if !slices.Equal(m.ran, []string{"systemctl restart paas"}) {
 		t.Errorf("ran %v", m.ran)
 	}
 }
@@ -219,10 +222,12 @@ func TestSSHPortIsOpenedWhenItIsTurnedOn(t *testing.T) {
 	m.put("/etc/ufw/ufw.conf", "ENABLED=yes\n")
 	m.put("/etc/ufw/user.rules", userRules)
 	const rule = "ufw allow 2222/tcp comment paas"
-	if m.install(withDomain); slices.Contains(m.ran, rule) {
+	m.install(withDomain)
+	if slices.Contains(m.ran, rule) {
 		t.Errorf("without --ssh, ran %v", m.ran)
 	}
-	if m.install(Request{Set: []Flag{{"ssh", ":2222"}}}); !slices.Contains(m.ran, rule) {
+	m.install(Request{Set: []Flag{{"ssh", ":2222"}}})
+	if !slices.Contains(m.ran, rule) {
 		t.Errorf("with --ssh, ran %v", m.ran)
 	}
 }
@@ -236,7 +241,8 @@ func TestUninstallKeepsTheStateUnlessItPurges(t *testing.T) {
 	if err != nil || m.active || m.exists(UnitPath) || m.exists(BinaryPath) {
 		t.Errorf("%v:\n%s", err, m.files())
 	}
-	if m.install(Request{}); m.files() != installed {
+	m.install(Request{})
+	if m.files() != installed {
 		t.Errorf("the node did not come back as it was:\n%s", m.files())
 	}
 	if _, err := m.Uninstall(t.Context(), &Request{Purge: true}); err != nil || m.files() != pristine {
@@ -250,7 +256,8 @@ func TestOnlyManagedUnitsAreRefreshed(t *testing.T) {
 	_, byHand, _ := strings.Cut(outdated, "\n")
 	for unit, want := range map[string]string{outdated: unitText, byHand: byHand} {
 		m.put(UnitPath, unit)
-		if m.must(m.refreshUnit(t.Context(), BinaryPath)); m.get(UnitPath) != want {
+		m.must(m.refreshUnit(t.Context(), BinaryPath))
+		if m.get(UnitPath) != want {
 			t.Errorf("unit:\n%s", m.get(UnitPath))
 		}
 	}

@@ -53,7 +53,8 @@ func TestRealAptInstallsOnceItsLockIsFree(t *testing.T) {
 				out, err := Run(ctx, args...)
 				if err != nil {
 					t.Log(err)
-					if refusals++; refusals >= 2 {
+					refusals++
+					if refusals >= 2 {
 						m.must(lock.Close())
 					}
 				}

@@ -55,7 +55,8 @@ func (r Restore) MarshalJSON() ([]byte, error) {
 func (r *Restore) UnmarshalJSON(data []byte) error {
 	var in restoreJSON
 	err := json.Unmarshal(data, &in)
-	if *r = Restore(in.plainRestore); in.TestURL != "" {
+	*r = Restore(in.plainRestore)
+	if in.TestURL != "" {
 		r.URL, r.Test = in.TestURL, true
 	}
 	return err

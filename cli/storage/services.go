@@ -362,7 +362,8 @@ func (s service) createLine() string {
 	line := fmt.Sprintf("paas databases create %s %s --version %s", s.Service.Kind, s.Name, s.Service.Version)
 	if s.Release != nil {
 		plan := services.PlanOf(*s.Service, s.Release)
-		if line += " --plan " + plan.Name; plan.Connections != 0 {
+		line += " --plan " + plan.Name
+		if plan.Connections != 0 {
 			line += fmt.Sprintf(" --connections %d", plan.Connections)
 		}
 	}

@@ -81,7 +81,8 @@ func parseRange(part string, field int) (set uint64, ok bool) {
 		if from, ok = parseValue(first, f.low, f.high, f.names); !ok {
 			return 0, false
 		}
-		if to = from; ranged {
+		to = from
+		if ranged {
 			to, ok = parseValue(last, from, f.high, f.names)
 		} else if stepped {
 			to = f.high

@@ -10,7 +10,8 @@ import (
 // compareCode finds the code that is known to be wrong for the app's data.
 func (c appChange) compareCode() {
 	was, now := c.was.release, c.now.release
-	if c.compareWriters(); !c.released() || c.now.app.Service != nil {
+	c.compareWriters()
+	if !c.released() || c.now.app.Service != nil {
 		return
 	}
 	if r := c.was.app.RejectionOf(now); r != nil && c.was.app.RejectionOf(was) == nil {

@@ -66,7 +66,8 @@ func (c appChange) compareData() {
 				slices.ContainsFunc(lost, func(l cluster.Link) bool { return data.Name == "database "+string(l.To) })
 		})
 	}
-	if c.compareDatabases(was, now); c.was.app.Current == 0 { // a user has set these variables before the first release
+	c.compareDatabases(was, now)
+	if c.was.app.Current == 0 { // a user has set these variables before the first release
 		was = c.databasesOf(side{state: c.Old, app: c.was.app, release: &cluster.Release{Config: c.was.app.Config}})
 	}
 	c.compareExternal(was, now)
@@ -152,7 +153,8 @@ func (s side) mounts() (all, written Uses) {
 		if other := all[m.Path].Name; other != "" && !strings.HasSuffix(other, name) { // of another process type
 			name = other + " and " + name
 		}
-		if all[m.Path] = (Data{Name: name}); v.Written || written[m.Path].Name != "" {
+		all[m.Path] = (Data{Name: name})
+		if v.Written || written[m.Path].Name != "" {
 			written[m.Path] = all[m.Path]
 		}
 	}

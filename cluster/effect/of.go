@@ -85,7 +85,8 @@ type finder struct {
 }
 
 func (f *finder) record(e Effect, format string, args ...any) {
-	if e.Text = fmt.Sprintf(format, args...); !slices.Contains(f.found, e) {
+	e.Text = fmt.Sprintf(format, args...)
+	if !slices.Contains(f.found, e) {
 		f.found = append(f.found, e)
 	}
 }

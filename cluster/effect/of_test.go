@@ -177,7 +177,8 @@ func TestOnlyAReplacementOfDataIsAMove(t *testing.T) {
 		{Uses{"URL": outside}, Uses{"URL": x}, "[moves URL of blog from an unmanaged database to x]"},
 	} {
 		f := appChange{finder: &finder{}, name: "blog"}
-		if f.recordMoves(c.before, c.after); fmt.Sprint(f.found.Texts()) != c.want {
+		f.recordMoves(c.before, c.after)
+		if fmt.Sprint(f.found.Texts()) != c.want {
 			t.Errorf("%v to %v: got %s, want %s", c.before, c.after, f.found.Texts(), c.want)
 		}
 	}

@@ -247,7 +247,8 @@ func sourceAtEnd(lines []looseLine) []looseLine {
 	if i < 1 || !isPointer(lines[i].text) {
 		return nil
 	}
-	if i--; i > 0 && !isNumbered(lines[i].text) && hasLineNumber(lines[i-1].text) {
+	i--
+	if i > 0 && !isNumbered(lines[i].text) && hasLineNumber(lines[i-1].text) {
 		return lines[i-1:]
 	}
 	for i > 0 && isNumbered(lines[i-1].text) {

@@ -29,7 +29,8 @@ func TestValuesSurviveARoundTrip(t *testing.T) {
 		r = NewReader(data[:rapid.IntRange(0, len(data)-1).Draw(t, "cut")])
 		r.Int()
 		r.RawStrings()
-		if r.Floats(nil); r.Err() == nil {
+		r.Floats(nil)
+		if r.Err() == nil {
 			t.Fatal("truncated input was accepted")
 		}
 	})

@@ -22,7 +22,8 @@ func Stored(s *cluster.Settings, open func(name string, secret cluster.Secret) s
 	old := format.Strings(s.OldDomains)
 	v := Values{Domain: string(s.Domain), OldDomains: strings.Join(old, ","), PublicURL: s.PublicURL}
 	for name, stored := range s.Values {
-		if v[name] = stored.Text; stored.Secret != nil {
+		v[name] = stored.Text
+		if stored.Secret != nil {
 			v[name] = open(name, *stored.Secret)
 		}
 	}

@@ -26,7 +26,8 @@ func (c *Counter) Begin() bool {
 func (c *Counter) End() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.count--; c.count == 0 && c.drained != nil {
+	c.count--
+	if c.count == 0 && c.drained != nil {
 		close(c.drained)
 	}
 }

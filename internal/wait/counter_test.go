@@ -13,10 +13,12 @@ func TestCounterDrainsAfterItsLastOperation(t *testing.T) {
 	if !c.Begin() {
 		t.Fatal("an operation was refused while another one was in progress")
 	}
-	if c.End(); await.Closed(drained) {
+	c.End()
+	if await.Closed(drained) {
 		t.Fatal("drained with an operation in progress")
 	}
-	if c.End(); !await.Closed(drained) {
+	c.End()
+	if !await.Closed(drained) {
 		t.Fatal("not drained after the last operation")
 	}
 	if c.Begin() {

@@ -82,7 +82,8 @@ func TestStaggeredTicksStayAligned(t *testing.T) {
 	defer func() { phase = 0 }()
 	StaggerTicks()
 	first := phase
-	if StaggerTicks(); phase == first { // the chance is 1 in 6e10
+	StaggerTicks()
+	if phase == first { // the chance is 1 in 6e10
 		t.Fatalf("two processes would both have the phase %v", phase)
 	}
 	synctest.Test(t, func(t *testing.T) {

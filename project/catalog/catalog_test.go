@@ -21,7 +21,8 @@ func read(t testing.TB, files map[string]string) *Catalog {
 	t.Helper()
 	sizes := map[string]int64{}
 	for name, text := range files {
-		if sizes[name] = int64(len(text)); text == link {
+		sizes[name] = int64(len(text))
+		if text == link {
 			sizes[name] = -1
 		}
 	}
@@ -31,7 +32,8 @@ func read(t testing.TB, files map[string]string) *Catalog {
 	}
 	content := map[string][]byte{}
 	for _, name := range index.Paths() {
-		if content[name] = []byte(files[name]); sizes[name] < 0 || sizes[name] > MaxTemplateBytes {
+		content[name] = []byte(files[name])
+		if sizes[name] < 0 || sizes[name] > MaxTemplateBytes {
 			t.Errorf("%s must not be read", name)
 		}
 	}

@@ -65,8 +65,11 @@ func (x *Index) Read(ctx context.Context, name cluster.CatalogName, files map[st
 		tidy(&t)
 		if reason != "" {
 			t.Status, t.Reason, t.Tested = api.TemplateRefused, format.Excerpt(reason, maxText), ""
-		} else if t.Compared = comparedWith(&t); t.Tested != "" {
-			t.Status = api.TemplateTested
+		} else {
+			t.Compared = comparedWith(&t)
+			if t.Tested != "" {
+				t.Status = api.TemplateTested
+			}
 		}
 		c.Templates = append(c.Templates, t)
 	}

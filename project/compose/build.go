@@ -124,7 +124,8 @@ func (s *service) readBuildSecrets(build *types.BuildConfig, b *api.ServiceBuild
 			s.refuse(key, "give it another target, and use that in the Dockerfile", "the ID config is reserved")
 		case secret.Environment != "":
 			value, set := s.lookup(secret.Environment)
-			if b.Secrets[id] = []byte(value); !set {
+			b.Secrets[id] = []byte(value)
+			if !set {
 				s.refuse(key, "set it in .env or the environment", "variable %s is not set", secret.Environment)
 			}
 			s.checkPlaceholders("build.secrets", value)
@@ -132,7 +133,8 @@ func (s *service) readBuildSecrets(build *types.BuildConfig, b *api.ServiceBuild
 			path := resolve(s.root, secret.File)
 			s.listFile(s.name, path, "build secret")
 			content, whole, err := s.readFile(path, maxBuildSecretBytes)
-			if b.Secrets[id] = content; os.IsNotExist(err) {
+			b.Secrets[id] = content
+			if os.IsNotExist(err) {
 				s.refuse(key, "", "file %s not found", s.shown(path))
 			} else if s.accept(key, err) && !whole {
 				s.refuse(key, "", "%s is larger than %d KiB", s.shown(path), maxBuildSecretBytes>>10)
@@ -153,8 +155,11 @@ func (s *service) readPullPolicy() {
 	default:
 		if !s.follows(cluster.ComposePullPolicy) {
 			s.noteWithFixes("pull_policy", offer("to look for a newer image", "paas apply --pull"), "ignored, because %s", legacyReason)
-		} else if s.out.Pull = true; s.PullPolicy != types.PullPolicyAlways {
-			s.note("pull_policy", "", "each apply looks for a newer image, as with always")
+		} else {
+			s.out.Pull = true
+			if s.PullPolicy != types.PullPolicyAlways {
+				s.note("pull_policy", "", "each apply looks for a newer image, as with always")
+			}
 		}
 	}
 }

@@ -33,7 +33,8 @@ func (l *loader) strayCharacter(d *document) (*cluster.Error, int) {
 		if indent == len(line) || block >= 0 && indent > block {
 			continue
 		}
-		if block = -1; blockScalarRE().MatchString(line) {
+		block = -1
+		if blockScalarRE().MatchString(line) {
 			block = indent
 		}
 		for _, c := range strayCharacters {

@@ -114,7 +114,8 @@ func (s *service) hideWord(w word, named []origin) string {
 	w = slices.Clone(w)
 	for _, piece := range whole.spans(strings.NewReplacer(pairs...).Replace(text), origin{}) {
 		var head word
-		if head, w = w.cut(len(piece.text)); piece.name != "" {
+		head, w = w.cut(len(piece.text))
+		if piece.name != "" {
 			b.WriteString(cluster.Reference(piece.name))
 			continue
 		}

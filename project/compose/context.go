@@ -24,7 +24,8 @@ const maxNamedPaths = 20
 
 // uploadFor returns the files that a build gets. dockerfile is the value of that key.
 func (s *service) uploadFor(dir, dockerfile string, b *api.ServiceBuild) (u source.Upload, err error) {
-	if u.Dir = dir; b.Dockerfile == "" && b.Inline == "" {
+	u.Dir = dir
+	if b.Dockerfile == "" && b.Inline == "" {
 		return u, nil
 	}
 	u.Dockerfile = &source.Dockerfile{Path: b.Dockerfile, Secrets: s.secretFilesIn(dir), NamedOnly: !s.follows(cluster.ComposeWholeContext)}
@@ -136,7 +137,8 @@ func (l *loader) digest(ctx context.Context, u source.Upload) (d contextDigest, 
 	}()
 	d.sum, err = l.hashFiles(u, tar.NewReader(r))
 	_ = r.Close() // ends the writer after an error
-	if d.Selection = <-selected; err == nil {
+	d.Selection = <-selected
+	if err == nil {
 		l.digests[string(key)] = d
 	}
 	return d, err

@@ -132,7 +132,8 @@ func (x *expander) expand(owner, text string, depth int) string {
 			return use
 		}
 		name := "TEMPLATE_" + strings.ToUpper(nonWordRE().ReplaceAllString(owner, "_"))
-		if n++; n > 1 {
+		n++
+		if n > 1 {
 			name += fmt.Sprint("_", n)
 		}
 		if value, ok := x.Lookup(name); ok && among("password base64 jwt", m[1]) {
@@ -164,7 +165,8 @@ func helper(name, argument string) (v api.ServiceVariable, suffix string, known 
 	case "uuid":
 		v.Kind = api.VariableUUID
 	case "jwt":
-		if v.Kind = api.VariableUnset; err == nil { // otherwise it is a signed token
+		v.Kind = api.VariableUnset
+		if err == nil { // otherwise it is a signed token
 			v = api.ServiceVariable{Kind: api.VariableHex, Length: 2 * cmp.Or(n, 32)}
 		}
 	case "randomPort", "timestamp", "timestamps", "timestampms":

@@ -204,7 +204,8 @@ func (s *service) readManaged() {
 	}
 	switch {
 	case db.Kind == "mysql" && m.Kind != "mysql": // files that were written before paas had MySQL keep their meaning
-		if db = (api.ServiceDatabase{Kind: "mariadb"}); m.Kind == "" {
+		db = (api.ServiceDatabase{Kind: "mariadb"})
+		if m.Kind == "" {
 			s.note("image", "for MySQL itself, set x-paas: {managed: {kind: mysql}}", "the managed database is mariadb")
 		}
 	case db.Kind == "valkey" && m.Kind == "" && !strings.HasPrefix(path.Base(s.Image), db.Kind):

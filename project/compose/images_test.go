@@ -33,7 +33,8 @@ func TestKnownImagesAreCorrectedOnlyInNewProjects(t *testing.T) {
 	} {
 		t.Run(keys, func(t *testing.T) {
 			all := files{"compose.yaml": "services: {a: {image: " + keys + "}}"}
-			if check(t, all, want); want[0] != '!' {
+			check(t, all, want)
+			if want[0] != '!' {
 				checkWith(t, all, Options{Deployed: deployed(1)}, "!"+want)
 			}
 		})

@@ -70,7 +70,8 @@ func decodeRoots[T any](d *document) (all []T, err error) {
 	}
 	for _, n := range roots {
 		var r T
-		if dropResets(n); n.Tag == "!reset" {
+		dropResets(n)
+		if n.Tag == "!reset" {
 			continue
 		}
 		err := n.Decode(&r)
@@ -90,7 +91,8 @@ func dropResets(n *yaml.Node) {
 	}
 	var kept []*yaml.Node
 	for item := range slices.Chunk(n.Content, width) {
-		if dropResets(item[width-1]); target(item[width-1]).Tag != "!reset" {
+		dropResets(item[width-1])
+		if target(item[width-1]).Tag != "!reset" {
 			kept = append(kept, item...)
 		}
 	}
@@ -267,7 +269,8 @@ func (l *loader) readIncludedEnv(files []string, outer map[string]string) (map[s
 	}
 	for name, marked := range env {
 		value := l.tracer.reveal(marked)
-		if l.includedEnv[name] = value; value != marked {
+		l.includedEnv[name] = value
+		if value != marked {
 			l.includedMarks[[2]string{name, value}] = marked
 		}
 	}

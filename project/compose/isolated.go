@@ -15,7 +15,8 @@ const maxTextBytes, maxTextEnvBytes = 256 << 10, 32 << 10
 func LoadText(ctx context.Context, o Options, content, dotenv []byte) (*Result, error) {
 	size := len(content)
 	for name, text := range o.ExtraFiles {
-		if size += len(name) + len(text); !filepath.IsLocal(name) || filepath.Clean(name) == ".env" {
+		size += len(name) + len(text)
+		if !filepath.IsLocal(name) || filepath.Clean(name) == ".env" {
 			return nil, invalid("the project cannot have a file named %.100q", name).
 				WithHint("use a path within the project, other than .env")
 		}

@@ -90,7 +90,8 @@ func (b *budget) interpolate(text string) bool {
 			case strings.HasPrefix(rest, "${"):
 				b.variables++
 				depth++
-				if deepest = max(deepest, depth); !strings.HasPrefix(strings.TrimLeftFunc(rest[2:], isNameRune), "}") {
+				deepest = max(deepest, depth)
+				if !strings.HasPrefix(strings.TrimLeftFunc(rest[2:], isNameRune), "}") {
 					b.scanned += len(rest)
 				}
 			case rest[0] == '$':
@@ -144,7 +145,8 @@ func (l *loader) measureServices() error {
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		for chain, i := []string{name}, 0; i < len(chain) && fits(); i++ {
 			for _, n := range byName[chain[i]] {
-				if ports += l.countRangePorts(n); i > 0 {
+				ports += l.countRangePorts(n)
+				if i > 0 {
 					total = total.Add(sizes.Of(n))
 				}
 				base := l.interpolated(cmp.Or(child(n, "extends", "service"), child(n, "extends")))

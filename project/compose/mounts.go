@@ -117,7 +117,8 @@ func (s *service) mountWithOptions(key, source string, v types.ServiceVolumeConf
 		s.refuse(key, "use code: keep, or remove :ro", "pushed code cannot have a read-only volume")
 		return nil
 	}
-	if s.mountVolume(key, source, v.Target, ""); len(s.out.Mounts) == n {
+	s.mountVolume(key, source, v.Target, "")
+	if len(s.out.Mounts) == n {
 		return nil
 	}
 	if v.ReadOnly {
@@ -222,7 +223,8 @@ func (s *service) mountPath(key string, v types.ServiceVolumeConfig) {
 	}
 	files, err := s.localFiles(local)
 	reason, undelivered := errors.AsType[undeliverable](err)
-	if s.reviewOverlap(key, v.Source); err == nil && len(files) > 0 {
+	s.reviewOverlap(key, v.Source)
+	if err == nil && len(files) > 0 {
 		s.listFile(s.name, local, v.Target)
 	}
 	single := len(files) == 1 && files[0].Path == "."
@@ -244,7 +246,8 @@ func (s *service) mountPath(key string, v types.ServiceVolumeConfig) {
 // addFile adds a file that every user of the container can read, because its owner there is not the local one.
 func (s *service) addFile(key string, f api.ServiceFile) {
 	executable := f.Mode&0o100 != 0 || strings.HasPrefix(string(f.Content), "#!")
-	if f.Mode = 0o644; executable {
+	f.Mode = 0o644
+	if executable {
 		f.Mode = 0o755
 	}
 	s.putFile(key, f)
@@ -271,7 +274,8 @@ func (s *service) mountObject(section string, ref types.FileReferenceConfig, obj
 	}
 	uid, errUID := strconv.Atoi(cmp.Or(ref.UID, "0"))
 	gid, errGID := strconv.Atoi(cmp.Or(ref.GID, "0"))
-	switch f.UID, f.GID, f.Path = uid, gid, path.Clean(f.Path); {
+	f.UID, f.GID, f.Path = uid, gid, path.Clean(f.Path)
+	switch {
 	case !declared || bool(object.External):
 		s.refuse(key, "define it with file, environment or content", "%s is not defined in the file", ref.Source)
 		return
@@ -286,7 +290,8 @@ func (s *service) mountObject(section string, ref types.FileReferenceConfig, obj
 	case object.File != "":
 		s.listFile(s.name, resolve(s.root, object.File), f.Path)
 		content, whole, err := s.readFile(resolve(s.root, object.File), cluster.MaxFileBytes)
-		if f.Content = content; errors.Is(err, fs.ErrNotExist) {
+		f.Content = content
+		if errors.Is(err, fs.ErrNotExist) {
 			s.refuse(key, "", "file %s not found", object.File)
 		} else if s.accept(key, err) && !whole {
 			s.refuse(key, "", "%s is larger than %d MiB", object.File, cluster.MaxFileBytes>>20)

@@ -33,7 +33,8 @@ func (s *service) readNetworks() {
 			"%s is not supported, because each replica has its own network", mode)
 	}
 	names := []string{s.name, s.ContainerName, s.Hostname}
-	if s.out.Networks = slices.Sorted(maps.Keys(s.Networks)); len(s.Networks) == 0 {
+	s.out.Networks = slices.Sorted(maps.Keys(s.Networks))
+	if len(s.Networks) == 0 {
 		s.out.Networks = []string{"default"}
 	}
 	if !slices.ContainsFunc(s.out.Networks, func(name string) bool { return !s.model.Networks[name].Internal }) {

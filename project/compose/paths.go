@@ -63,7 +63,8 @@ func (s *service) addPath(p api.ServicePath) error {
 func (s *service) addPathBelow(root *service, d api.AddDomain) error {
 	err := s.addPath(api.ServicePath{AddDomain: d, Service: root.name})
 	for _, custom := range root.out.Domains {
-		if d.Host = custom.Host; custom.Port == 0 && custom.Redirect == "" {
+		d.Host = custom.Host
+		if custom.Port == 0 && custom.Redirect == "" {
 			addErr := s.addPath(api.ServicePath{AddDomain: d})
 			err = cmp.Or(err, addErr)
 		}

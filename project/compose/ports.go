@@ -161,7 +161,8 @@ func (s *service) readPortVariable() {
 	delete(s.out.Env, "PORT")
 	value = cluster.Redacted(s.emptied(value.Reveal()))
 	port, err := strconv.ParseUint(value.Reveal(), 10, 16)
-	switch s.envPort = int(port); {
+	s.envPort = int(port)
+	switch {
 	case cluster.References(value.Reveal()) != nil:
 		s.checkPlaceholders("environment.PORT", value.Reveal())
 	case err != nil && value != "":
@@ -261,7 +262,8 @@ func (s *service) privatePort() int {
 			all = append(all, int(p.Target))
 		}
 	}
-	if slices.Sort(all); len(slices.Compact(all)) != 1 {
+	slices.Sort(all)
+	if len(slices.Compact(all)) != 1 {
 		return 0
 	}
 	return all[0]

@@ -71,8 +71,11 @@ func (s *service) readProcess() {
 		}
 		s.readReplicas()
 		s.readRestart()
-	} else if s.process.StopFirst = false; manual {
-		s.process.Job.Cron = ""
+	} else {
+		s.process.StopFirst = false
+		if manual {
+			s.process.Job.Cron = ""
+		}
 	}
 	if s.envPort != s.process.Port || s.follows(cluster.ComposeOwnPort) {
 		s.process.Container.PortVariable = uint16(s.envPort)
@@ -110,7 +113,8 @@ func (s *service) jobSettings(once bool) (settings map[string]any, manual bool) 
 		c := s.triggers.Schedule[0]
 		schedule := map[string]any{"cron": c.Cron, "timezone": c.Timezone, "concurrency": c.Concurrency, "missed_fires": c.MissedFires}
 		maps.DeleteFunc(schedule, func(_ string, v any) bool { return v == "" })
-		if settings["schedule"] = schedule; len(s.triggers.Schedule) > 1 {
+		settings["schedule"] = schedule
+		if len(s.triggers.Schedule) > 1 {
 			s.refuse("triggers.schedule", "add one job per schedule", "a job has one schedule")
 		}
 	} else if manual = once || s.triggers != nil || settings["schedule"] == manualSchedule; manual {
@@ -209,7 +213,8 @@ func (s *service) check(stated *cluster.Check) cluster.Check {
 		}
 		switch test := append(slices.Clone(h.Test), ""); {
 		case h.Disable || test[0] == "NONE":
-			if c = (cluster.Check{}); s.process.Port != 0 || s.public != nil {
+			c = (cluster.Check{})
+			if s.process.Port != 0 || s.public != nil {
 				c.Kind = cluster.CheckTCP
 			}
 		case test[0] == "CMD" && len(h.Test) > 1:

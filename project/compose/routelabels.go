@@ -262,7 +262,8 @@ func (s *service) caddyRoutes(proxy label, site, block string) []labelRoute {
 	for _, address := range splitList(s.labels[site].value) {
 		address, prefix, limited := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(address, "http://"), "https://"), "/")
 		host, _, _ := strings.Cut(address, ":")
-		if matchers["Host"] = append(matchers["Host"], host); limited {
+		matchers["Host"] = append(matchers["Host"], host)
+		if limited {
 			matchers["PathPrefix"] = append(matchers["PathPrefix"], "/"+strings.TrimSuffix(prefix, "*"))
 		}
 	}

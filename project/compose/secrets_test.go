@@ -42,7 +42,8 @@ func checkSecrets(t *testing.T, all files, wants ...string) {
 	if err == nil {
 		for i := range r.Project.Services {
 			s := &r.Project.Services[i]
-			if s.Env, s.Files = nil, nil; s.Build != nil {
+			s.Env, s.Files = nil, nil
+			if s.Build != nil {
 				s.Build.Args = nil
 			}
 		}

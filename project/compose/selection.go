@@ -36,7 +36,8 @@ func (l *loader) findFiles() (paths []string, err error) {
 	}
 	usual, source := l.firstFile(detect.ComposeFiles()), api.PlanNote{Key: "COMPOSE_FILE"}
 	listed, err := l.listedFiles()
-	if paths = listed; listed == nil && usual != nil {
+	paths = listed
+	if listed == nil && usual != nil {
 		paths = slices.Concat(usual, l.firstFile(strings.Fields(overrideFiles)))
 		source = api.PlanNote{File: l.shown(paths[len(paths)-1])}
 	}

@@ -106,7 +106,8 @@ func randomVariable(name string) api.ServiceVariable {
 // substitute interpolates like Docker Compose, except that an unset variable becomes a placeholder instead of "",
 // and so does a credential. inner has the variables of an included file.
 func (l *loader) substitute(text string, inner template.Mapping) (string, error) {
-	if l.substituted = text; !strings.Contains(text, "$") {
+	l.substituted = text
+	if !strings.Contains(text, "$") {
 		return text, nil
 	}
 	if !l.budget.interpolate(text) {

@@ -22,7 +22,8 @@ func (x *writer) process(s api.ProjectService, m, ext *mapping) {
 		m.set("entrypoint", p.Command)
 	}
 	if t == cluster.ProcessWeb {
-		if m.put("ports", []string{fmt.Sprint(p.Port)}); !isWebPort(fmt.Sprint(p.Port)) ||
+		m.put("ports", []string{fmt.Sprint(p.Port)})
+		if !isWebPort(fmt.Sprint(p.Port)) ||
 			slices.ContainsFunc(s.Ports, func(o cluster.PublicPort) bool { return o.Target == p.Port }) {
 			ext.put("public", true).put("port", p.Port)
 		}
@@ -129,7 +130,8 @@ func writeTraffic(t *cluster.TrafficRules) *mapping {
 	if t == nil {
 		return m
 	}
-	if m.export(schema.Traffic(), *t, "sticky rate cache max_body sign_in").put("sticky", t.Sticky); t.Rate.Requests != 0 {
+	m.export(schema.Traffic(), *t, "sticky rate cache max_body sign_in").put("sticky", t.Sticky)
+	if t.Rate.Requests != 0 {
 		m.put("rate", t.Rate.String())
 	}
 	if t.Cached || t.Uncached {
@@ -156,7 +158,8 @@ func writeRollout(d *cluster.Declaration, ext *mapping) {
 // withBoot returns the service's process with the boot limit that writeCheck states.
 func withBoot(d *cluster.Declaration) map[cluster.ProcessType]cluster.Process {
 	p := d.Processes[d.Type()]
-	if p.Check.Boot = cmp.Or(p.Check.Boot, cluster.DefaultBootLimit); p.Check.Kind == cluster.CheckNone {
+	p.Check.Boot = cmp.Or(p.Check.Boot, cluster.DefaultBootLimit)
+	if p.Check.Kind == cluster.CheckNone {
 		p.Check.Boot = time.Duration(0)
 	}
 	return map[cluster.ProcessType]cluster.Process{d.Type(): p}

@@ -240,7 +240,8 @@ func (t *translation) addReplicas(u *unit, s *composeService, needed []*unit) {
 		t.note(u.name, "it gets 1 replica instead of %d, because it has a volume", count)
 		count = 1
 	}
-	if s.Deploy = (&replicas{count}); slices.Contains(needed, u) {
+	s.Deploy = (&replicas{count})
+	if slices.Contains(needed, u) {
 		return
 	}
 	s.Deploy.Replicas = 0

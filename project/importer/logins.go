@@ -183,7 +183,8 @@ func (b *builder) addLogin(service string, s *composeService, env map[string]str
 	for _, x := range uses {
 		if x.url != nil {
 			text, lost := l.rewriteURL(x)
-			if delete(env, x.key); text == l.reference("URL") && s.Paas.Links[l.service] == "" {
+			delete(env, x.key)
+			if text == l.reference("URL") && s.Paas.Links[l.service] == "" {
 				s.Paas.Links[l.service] = x.key
 			} else {
 				s.Environment[x.key] = text
@@ -203,7 +204,8 @@ var databasePasswordRE = cluster.Pattern(`(?i)(POSTGRES|MYSQL|MARIADB|MONGO|DATA
 // database.yml of Rails, the service also gets DATABASE_URL, which such frameworks prefer.
 func (b *builder) rewriteGroup(service string, s *composeService, env map[string]string, l login, x use) {
 	for part, key := range x.parts {
-		if delete(env, key); part == "NAME" {
+		delete(env, key)
+		if part == "NAME" {
 			s.Environment[key] = l.name(x.database)
 		} else {
 			s.Environment[key] = l.reference(part)

@@ -57,7 +57,8 @@ func (t *translation) addMounts(u *unit, s *composeService) {
 			for _, f := range files {
 				t.Files = append(t.Files, File{path.Join(local, f.Name), f.Mode, f.Content})
 			}
-			if s.Volumes = append(s.Volumes, "./"+local+":"+target+":ro"); m.RW {
+			s.Volumes = append(s.Volumes, "./"+local+":"+target+":ro")
+			if m.RW {
 				t.note(u.name, "%.100s is a copy of the file as it is now, and changes to it are lost at a restart", m.Destination)
 			}
 		case m.RW:

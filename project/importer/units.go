@@ -176,7 +176,8 @@ func (h *Host) connect(units []*unit) {
 					return slices.ContainsFunc(units, func(o *unit) bool { return o.project == u.project && slices.Contains(o.hostnames, name) })
 				})
 			}
-			if used[other] = append(used[other], names...); len(names) > 0 || u.dependsOn(other) {
+			used[other] = append(used[other], names...)
+			if len(names) > 0 || u.dependsOn(other) {
 				u.uses = append(u.uses, other)
 			}
 			if len(names) > 0 {

@@ -188,7 +188,8 @@ func (s *Store) count(app cluster.AppName, entries int, bytes int64) {
 	size := s.sizes[app]
 	size.Entries += entries
 	size.Bytes += bytes
-	if s.sizes[app] = size; size.Entries == 0 {
+	s.sizes[app] = size
+	if size.Entries == 0 {
 		delete(s.sizes, app)
 	}
 }
@@ -216,7 +217,8 @@ func (s *Store) remove(e *Entry) {
 			break
 		}
 	}
-	if entries[p.key] = all; len(all) == 0 {
+	entries[p.key] = all
+	if len(all) == 0 {
 		delete(entries, p.key)
 	}
 	if len(entries) == 0 {

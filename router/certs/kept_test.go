@@ -80,7 +80,8 @@ func TestEdgeCertificateThatIsNotValidYetIsReplacedOnce(t *testing.T) {
 	s := certstest.NewStore(t)
 	m, serve := startManager(t, s, ACMEConfig{})
 	storeCertificate(t, m, edgeIssuerKey, host, time.Now().AddDate(0, 0, 70))
-	if serve(host); !servesPlanted(t, m, host) {
+	serve(host)
+	if !servesPlanted(t, m, host) {
 		t.Fatal("the stored certificate was not loaded")
 	}
 	err := errors.Join(m.reissueAll(t.Context()), m.reissueAll(t.Context()))

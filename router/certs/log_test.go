@@ -18,7 +18,8 @@ func TestFailedTriesAreNotRepeated(t *testing.T) {
 	if said.Len() > 0 {
 		t.Errorf("said %s", &said)
 	}
-	if log.Warn("something else"); !strings.Contains(said.String(), "level=WARN") {
+	log.Warn("something else")
+	if !strings.Contains(said.String(), "level=WARN") {
 		t.Errorf("said %q of something else", &said)
 	}
 }

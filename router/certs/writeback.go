@@ -144,7 +144,8 @@ func (d *writeBackDir) flushFile(name string) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if delete(d.pending, name); len(d.pending) == 0 {
+	delete(d.pending, name)
+	if len(d.pending) == 0 {
 		d.log.Info("saved all pending certificate files")
 	}
 }

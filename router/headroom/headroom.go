@@ -96,10 +96,12 @@ func newPacer(hostBytes int64) *pacer {
 
 // sample is called once a second. It reports whether to return free memory now.
 func (p *pacer) sample(h heap, requests uint64) (release bool) {
-	if p.visited = max(0, p.visited-1); requests-p.requests >= visitorRequests {
+	p.visited = max(0, p.visited-1)
+	if requests-p.requests >= visitorRequests {
 		p.visited = quietSeconds
 	}
-	if p.contrary++; (h.allocated-p.allocated >= busyBytes) == p.busy {
+	p.contrary++
+	if (h.allocated-p.allocated >= busyBytes) == p.busy {
 		p.contrary = 0
 	}
 	p.allocated, p.requests = h.allocated, requests

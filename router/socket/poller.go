@@ -33,7 +33,8 @@ func (p *Poller) NewReader(c net.Conn) *Reader {
 	if err != nil || p.epoll == nil && p.open() != nil {
 		return r
 	}
-	for p.last++; p.readers[p.last] != nil; {
+	p.last++
+	for p.readers[p.last] != nil {
 		p.last++
 	}
 	r.poller, r.raw, r.key, r.epoll, r.operation = p, raw, p.last, p.fd, unix.EPOLL_CTL_ADD
@@ -85,7 +86,8 @@ func (p *Poller) dispatch(fd uintptr) bool {
 func (p *Poller) remove(r *Reader) {
 	var unused *os.File
 	p.mu.Lock()
-	if delete(p.readers, r.key); len(p.readers) == 0 {
+	delete(p.readers, r.key)
+	if len(p.readers) == 0 {
 		unused, p.epoll, p.readers = p.epoll, nil, nil
 	}
 	p.mu.Unlock()

@@ -66,7 +66,8 @@ func (r *Reader) Read(p []byte) (int, error) {
 func (r *Reader) setDeadline(t time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.deadline = t; !r.interrupted {
+	r.deadline = t
+	if !r.interrupted {
 		_ = r.conn.SetReadDeadline(t) // on a closed connection the read fails too
 	}
 }

@@ -125,7 +125,8 @@ func (s *Sweeper) Run(ctx context.Context, rarely func()) {
 		}
 		s.advance()
 		s.sweep()
-		if interval = Tick; s.idle.Load() {
+		interval = Tick
+		if s.idle.Load() {
 			interval = idleTick
 		}
 		if n%5 == 0 || interval == idleTick {

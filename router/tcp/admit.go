@@ -77,7 +77,8 @@ func (p *Proxy) leave(c *connection) {
 	delete(p.conns, c)
 	p.limiter.Release(c.app)
 	q := c.quota()
-	if p.counts[q]--; p.counts[q] == 0 {
+	p.counts[q]--
+	if p.counts[q] == 0 {
 		delete(p.counts, q)
 	}
 }

@@ -40,7 +40,8 @@ func (p *Proxy) connect(ctx context.Context, c *connection) (net.Conn, error) {
 			attempt, cancel := context.WithTimeout(ctx, nodeTime)
 			replica, err := p.config.Dial(attempt, node.ID, c.app, c.target)
 			cancel()
-			if last = err; err != nil {
+			last = err
+			if err != nil {
 				continue
 			}
 			if p.connected(c, node.ID) {

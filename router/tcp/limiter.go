@@ -35,7 +35,8 @@ func (l *Limiter) Release(app cluster.AppName) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.free++
-	if l.open[app]--; l.open[app] == 0 {
+	l.open[app]--
+	if l.open[app] == 0 {
 		delete(l.open, app)
 	}
 }

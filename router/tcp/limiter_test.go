@@ -21,7 +21,8 @@ func TestEachAppLeavesConnectionsForTheNext(t *testing.T) {
 	if want := []int{8, 4, 2, 1, 1, 0}; !slices.Equal(got, want) {
 		t.Errorf("got %v connections, want %v", got, want)
 	}
-	if l.Release("a"); l.Acquire("a") || !l.Acquire("f") {
+	l.Release("a")
+	if l.Acquire("a") || !l.Acquire("f") {
 		t.Error("a released connection did not go to the app that has none")
 	}
 }

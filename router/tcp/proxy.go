@@ -80,7 +80,8 @@ func (p *Proxy) Run(ctx context.Context) error {
 	defer p.update(func() { p.running = false })
 	for {
 		var again <-chan time.Time
-		if p.update(func() { p.running = true }); len(p.Unbound()) > 0 {
+		p.update(func() { p.running = true })
+		if len(p.Unbound()) > 0 {
 			again = time.After(bindInterval)
 		}
 		select {
@@ -124,7 +125,8 @@ func (p *Proxy) update(change func()) {
 			continue
 		}
 		if err := p.listen(port); err != nil {
-			if unbound[port] = err.Error(); p.unbound[port] == "" {
+			unbound[port] = err.Error()
+			if p.unbound[port] == "" {
 				p.config.Logger.Warn("cannot listen on a public port", "port", port, "err", err)
 			}
 		}

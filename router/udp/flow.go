@@ -49,7 +49,8 @@ func (f *flow) run(ctx context.Context) {
 			return
 		case datagram := <-f.queue:
 			err := f.send(ctx, datagram)
-			if f.owner.queuedBytes.Add(-int64(len(datagram))); err != nil {
+			f.owner.queuedBytes.Add(-int64(len(datagram)))
+			if err != nil {
 				return
 			}
 			f.postponeExpiry()

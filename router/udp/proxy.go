@@ -71,7 +71,8 @@ func (p *Proxy) Run(ctx context.Context) error {
 	for {
 		var again <-chan time.Time
 		p.update(func() {
-			if p.running = true; len(p.routes) > 0 {
+			p.running = true
+			if len(p.routes) > 0 {
 				again = time.After(bindInterval)
 			}
 		})
@@ -113,7 +114,8 @@ func (p *Proxy) update(change func()) {
 		if err == nil {
 			continue
 		}
-		if unbound[port] = err.Error(); p.unbound[port] == "" {
+		unbound[port] = err.Error()
+		if p.unbound[port] == "" {
 			p.config.Logger.Warn("cannot listen on a public UDP port", "port", port, "err", err)
 		}
 	}

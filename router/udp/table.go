@@ -141,7 +141,8 @@ func (t *Table[K]) remove(e *entry[K]) {
 	}
 	e.cancel()
 	delete(t.flows, e.key)
-	if e.list.Remove(e.element); e.owner.flows() == 0 {
+	e.list.Remove(e.element)
+	if e.owner.flows() == 0 {
 		delete(t.owners, e.path.Owner)
 	}
 }

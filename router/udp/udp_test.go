@@ -129,7 +129,8 @@ func TestTheWaitForAReplicaIncludesTheWaitForOtherDials(t *testing.T) {
 			table.Send(t.Context(), key, nil, func() Path { return path })
 		}
 		began := time.Now()
-		if table.Wait(); time.Since(began) > waitTime+nodeTime {
+		table.Wait()
+		if time.Since(began) > waitTime+nodeTime {
 			t.Errorf("datagrams waited for %s", time.Since(began))
 		}
 	})

@@ -184,7 +184,8 @@ func (c *Conn) fill() error {
 		return wire.ErrMalformed
 	}
 	n, err := c.conn.Read(c.buf[c.w:])
-	if c.w += n; n > 0 {
+	c.w += n
+	if n > 0 {
 		return nil
 	}
 	return err

@@ -72,7 +72,8 @@ func (u *Replica) nextPing(now time.Time) string {
 	case u.openPings.Load() > 0 && now.Sub(u.pingedAt) < pingInterval:
 		return ""
 	}
-	if u.pingedAt = now; u.stuckSince != 0 && u.stuckSince == u.owedSince.Load() {
+	u.pingedAt = now
+	if u.stuckSince != 0 && u.stuckSince == u.owedSince.Load() {
 		return "/"
 	}
 	return "*"
@@ -104,7 +105,8 @@ func (u *Replica) judgeHang(now time.Time) {
 // whileListed returns a context that ends after lateTime, or when u retires. An open request would delay its shutdown.
 func (u *Replica) whileListed(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, lateTime)
-	if u.waits.Store(&cancel, nil); u.held.Load()&retiredBit != 0 {
+	u.waits.Store(&cancel, nil)
+	if u.held.Load()&retiredBit != 0 {
 		cancel()
 	}
 	return ctx, func() {

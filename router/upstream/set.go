@@ -99,7 +99,8 @@ func (s *Set) List(u cluster.Upstream) *Replica {
 func (s *Set) Unlist(u *Replica) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if u.listed--; u.listed == 0 {
+	u.listed--
+	if u.listed == 0 {
 		u.retire()
 		s.unusual[u] = true
 	}

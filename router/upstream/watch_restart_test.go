@@ -18,11 +18,13 @@ func TestARestartedNodeIsDialedBeforeItsWatchRetries(t *testing.T) {
 		return err
 	}
 	s.doubt(n, io.EOF)
-	if n.cut(); dial() == nil {
+	n.cut()
+	if dial() == nil {
 		t.Fatal("a lost node was dialed")
 	}
 	s.Restarted("unknown")
-	if s.Restarted(n.node); dial() != nil || n.out.Load() {
+	s.Restarted(n.node)
+	if dial() != nil || n.out.Load() {
 		t.Error("the node is still ejected")
 	}
 }

@@ -81,7 +81,8 @@ func (c *Chunks) take(line []byte) (done, ok bool) {
 		}
 		c.Left = c.Left<<4 | uint64(n)
 	}
-	if c.state = inData; c.Left == 0 {
+	c.state = inData
+	if c.Left == 0 {
 		c.state = inTrailers
 	}
 	return false, true

@@ -45,7 +45,8 @@ func (e *errorShares) get(ctx context.Context) map[cluster.AppName]float64 {
 	defer cancel()
 	at := time.Now().Truncate(metric.SampleInterval)
 	series, err := e.query(ctx, api.MetricsQuery{Query: errorShareQuery, Start: at, End: at, Step: metric.SampleInterval})
-	if e.tried = time.Now(); err != nil && time.Since(e.measured) < errorShareMaxAge {
+	e.tried = time.Now()
+	if err != nil && time.Since(e.measured) < errorShareMaxAge {
 		return e.shares
 	}
 	e.measured, e.shares = e.tried, map[cluster.AppName]float64{}

@@ -20,7 +20,8 @@ func TestStatusIncludesFailingRequestsWhileTheyAreKnown(t *testing.T) {
 		}
 		queries := 0
 		s.errorShares = newErrorShares(func(ctx context.Context, _ api.MetricsQuery) ([]api.Series, error) {
-			if queries++; queries > 1 { // the store hangs
+			queries++
+			if queries > 1 { // the store hangs
 				<-ctx.Done()
 				return nil, ctx.Err()
 			}

@@ -49,7 +49,8 @@ func ForEachAfter[K comparable](
 		}
 		wanted := map[K]bool{}
 		for _, key := range now {
-			if wanted[key] = true; running[key] == nil {
+			wanted[key] = true
+			if running[key] == nil {
 				own, cancel := context.WithCancel(ctx)
 				running[key] = cancel
 				all.Go(func() { work(own, key) })

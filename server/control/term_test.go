@@ -33,7 +33,8 @@ func TestATermHasEndedBeforeTheContextsOfItsLoops(t *testing.T) {
 	if p.TermEnded(loop) {
 		t.Error("the term has ended at its start")
 	}
-	if end(); !p.TermEnded(loop) {
+	end()
+	if !p.TermEnded(loop) {
 		t.Error("the term continues")
 	}
 }

@@ -64,7 +64,8 @@ func (s *Session) recordStart(ctx context.Context, job *buildpool.Job) error {
 		return err
 	}
 	s.logName = resumedLogName(out.Build, resumes)
-	if job.ID, s.Result.Build = out.Build, out.Build; start.Resumable {
+	job.ID, s.Result.Build = out.Build, out.Build
+	if start.Resumable {
 		job.HandedOver = func() bool { return s.handedOver(ctx) }
 		step := cluster.NewFix("if the leader fails, follow it", "paas builds log %s -a %s", out.Build, s.App.Name).
 			After("Starting build %s", out.Build)

@@ -39,7 +39,8 @@ func (a *Assigner) refreshLinks(d cluster.Diff, apps appSet) {
 	stale := appSet{} // apps whose outgoing links may differ
 	for name := range apps {
 		old, l := a.links[name], a.incomingLinks(name)
-		if l.out = old.out; l.app == nil {
+		l.out = old.out
+		if l.app == nil {
 			delete(a.links, name)
 		} else {
 			a.links[name] = l

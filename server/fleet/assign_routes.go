@@ -61,7 +61,8 @@ func (a *Assigner) addPathDependents(d cluster.Diff, apps appSet) {
 		}
 	}
 	for x := range cluster.Versions(d.Apps()) {
-		if changed[x.Name] = true; x.IsReview() {
+		changed[x.Name] = true
+		if x.IsReview() {
 			changed[x.Child.Parent] = true
 		}
 	}

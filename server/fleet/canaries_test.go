@@ -36,7 +36,8 @@ func TestCanariesSumAllRouters(t *testing.T) {
 	want("a new leader", 20, 3, 200)
 	d = st.Draft(2)
 	d.PutApp(cluster.App{Name: "blog"})
-	if c.Totals(d.State()); len(c.apps) != 0 {
+	c.Totals(d.State())
+	if len(c.apps) != 0 {
 		t.Error("what was seen of a canary outlives it")
 	}
 }

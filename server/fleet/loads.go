@@ -210,7 +210,8 @@ func (l *Loads) setBusy(id cluster.NodeID, busy bool) {
 		return
 	}
 	next := maps.Clone(old)
-	if next[id] = busy; !busy {
+	next[id] = busy
+	if !busy {
 		delete(next, id)
 	}
 	l.busy.Store(&next)

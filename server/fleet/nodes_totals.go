@@ -57,7 +57,8 @@ func (t *nodeTotals) add(st *cluster.State, a *cluster.Allocation, sign int64) {
 	reserve(&one, st, a)
 	sum := t.totals[a.Node]
 	sum = nodeTotal{sum.allocations + int(sign), sum.memoryBytes + sign*one.ReservedBytes, sum.cpuMilli + sign*one.ReservedMilli}
-	if t.totals[a.Node] = sum; sum.allocations == 0 {
+	t.totals[a.Node] = sum
+	if sum.allocations == 0 {
 		delete(t.totals, a.Node)
 	}
 }

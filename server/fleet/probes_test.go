@@ -42,7 +42,8 @@ func TestNodeWhoseHostIsGoneIsDownSooner(t *testing.T) {
 					return nil, syscall.ECONNREFUSED
 				}})
 				controltest.Run(t, control.Loop{Name: "leases", Run: f.watchLeases})
-				for f.NodeAlive(n.ID, mesh.Heartbeat{}); time.Since(began) < running; f.NodeAlive(n.ID, mesh.Heartbeat{}) {
+				f.NodeAlive(n.ID, mesh.Heartbeat{})
+				for ; time.Since(began) < running; f.NodeAlive(n.ID, mesh.Heartbeat{}) {
 					time.Sleep(mesh.HeartbeatInterval)
 				}
 				time.Sleep(2 * mesh.NodeLease)

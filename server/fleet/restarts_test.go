@@ -54,7 +54,8 @@ func TestRestartingNodeStaysUpUntilItsTimeIsOver(t *testing.T) {
 func TestNewProcessGetsTheUsualLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node, hello := restarting(t)
-		if hello("first"); node().Restart == nil { // as after an election
+		hello("first") // as after an election
+		if node().Restart == nil {
 			t.Fatal("the stopping process has ended its own restart")
 		}
 		hello("second")

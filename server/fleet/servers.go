@@ -9,7 +9,8 @@ import (
 func (f *Fleet) recordServer(h mesh.Hello) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if delete(f.servers, h.Node.ID); h.Node.Server && h.Server != nil {
+	delete(f.servers, h.Node.ID)
+	if h.Node.Server && h.Server != nil {
 		f.servers[h.Node.ID] = h.Server
 	}
 }

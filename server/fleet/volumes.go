@@ -38,7 +38,8 @@ func (vr *VolumeReports) record(node cluster.NodeID, r *mesh.VolumeReport) {
 	if vr.reports == nil {
 		vr.reports = map[cluster.NodeID]*mesh.VolumeReport{}
 	}
-	if vr.reports[node] = r; r == nil {
+	vr.reports[node] = r
+	if r == nil {
 		delete(vr.reports, node)
 	}
 }

@@ -14,7 +14,8 @@ func (r *Repositories) Describe(ctx context.Context, repo, commit string, env []
 	cmd := r.Command(ctx, append([]string{"GIT_DIR=" + repo}, env...), "log", "-1", "--no-show-signature", "--encoding=UTF-8",
 		"--format="+infoFormat, commit, "--")
 	var out strings.Builder
-	if cmd.Stdout = &out; Run(ctx, cmd) != nil {
+	cmd.Stdout = &out
+	if Run(ctx, cmd) != nil {
 		return nil
 	}
 	return parseInfo(out.String())

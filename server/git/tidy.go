@@ -20,7 +20,8 @@ func (r *Repositories) BeginWrite(repo string) (end func()) {
 	return func() {
 		r.writersMu.Lock()
 		defer r.writersMu.Unlock()
-		if r.writers[repo]--; r.writers[repo] > 0 {
+		r.writers[repo]--
+		if r.writers[repo] > 0 {
 			return
 		}
 		delete(r.writers, repo)

@@ -64,7 +64,8 @@ func TestLinesAreCopiedOnceTheDiskHasRoom(t *testing.T) {
 	if code := give(); code != http.StatusNoContent {
 		t.Fatalf("with room: status %d", code)
 	}
-	if hand(); len(m.gaps) != 0 {
+	hand()
+	if len(m.gaps) != 0 {
 		t.Fatalf("nothing is missing, but gaps are %+v", m.gaps)
 	}
 	full.Store(true)
@@ -72,7 +73,8 @@ func TestLinesAreCopiedOnceTheDiskHasRoom(t *testing.T) {
 		t.Errorf("without room: status %d, and %d parcels wait in memory", code, len(m.buffered))
 	}
 	full.Store(false)
-	if hand(); len(m.gaps) != 1 || m.gaps[0].missing != kindAll || m.gaps[0].from >= m.gaps[0].to {
+	hand()
+	if len(m.gaps) != 1 || m.gaps[0].missing != kindAll || m.gaps[0].from >= m.gaps[0].to {
 		t.Errorf("gaps %+v, want one with lines", m.gaps)
 	}
 

@@ -39,7 +39,8 @@ func (s *drainService) queueMetrics(moments []telemetry.Moment) {
 			if !wanted(r.Labels) {
 				r = &metric.SampleSet{} // it only advances the time
 			}
-			if s.staleness.Observe(r, at); len(r.Names) > 0 {
+			s.staleness.Observe(r, at)
+			if len(r.Names) > 0 {
 				lines = append(lines, logdrain.MetricLine(r, at))
 			}
 		}

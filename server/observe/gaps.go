@@ -112,7 +112,8 @@ func (c *collector) takePart(floor int64) (gap, bool) {
 			c.gaps[n-1].to = g.from
 			return g, true
 		}
-		if c.gaps = c.gaps[:n-1]; g.from < g.to {
+		c.gaps = c.gaps[:n-1]
+		if g.from < g.to {
 			return g, true
 		}
 	}
@@ -148,7 +149,8 @@ func (c *collector) copyGap(ctx context.Context, g gap) error {
 			c.Log.Warn("the backfill of logs and metrics may be incomplete", "err", err)
 			return nil
 		}
-		if servers = retry; wait.Sleep(ctx, fillRetryDelay) != nil {
+		servers = retry
+		if wait.Sleep(ctx, fillRetryDelay) != nil {
 			return ctx.Err()
 		}
 	}
@@ -194,7 +196,8 @@ func (c *collector) copyLines(ctx context.Context, id cluster.NodeID, g gap) (al
 		if closing := resp.Body.Close(); err == nil {
 			err = closing
 		}
-		if all += n; err != nil {
+		all += n
+		if err != nil {
 			return all, err
 		}
 	}

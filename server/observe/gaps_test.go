@@ -60,7 +60,8 @@ func TestMissedBatchesAreGapsInLogs(t *testing.T) {
 		"no leader":    {1000, 1000, 60_000, []gap{{1000, 60_000, kindAll}}},
 	} {
 		c := &collector{stores: new(telemetry.Process), last: tt.last}
-		if c.queueBatch(tt.after, tt.at, nil); !slices.Equal(c.gaps, tt.want) {
+		c.queueBatch(tt.after, tt.at, nil)
+		if !slices.Equal(c.gaps, tt.want) {
 			t.Errorf("%s: got gaps %v, want %v", name, c.gaps, tt.want)
 		}
 	}

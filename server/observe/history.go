@@ -130,7 +130,8 @@ func (c *collector) copyBlock(ctx context.Context, id cluster.NodeID, h *history
 	if err != nil {
 		return err
 	}
-	if h.Metrics = begins; begins <= h.Since {
+	h.Metrics = begins
+	if begins <= h.Since {
 		h.Metrics = 0
 	}
 	return nil

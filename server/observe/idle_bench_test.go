@@ -166,7 +166,8 @@ func (a *agents) report(t *testing.T, f *fleet.Fleet, seconds int) {
 			node := &a.all[i]
 			data := node.plain
 			if (i+a.second)%5 == 0 {
-				if data = node.withSamples; a.second < 5 {
+				data = node.withSamples
+				if a.second < 5 {
 					data = node.first
 				}
 			}

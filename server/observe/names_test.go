@@ -41,7 +41,8 @@ func TestSpooledLinesStayWithTheirApp(t *testing.T) {
 		{"wiki", 5, []string{"app", "wiki", "source", "router"}},
 	} {
 		s := logline.Stream{Labels: []string{"app", c.name, "source", "router"}, Born: c.born}
-		if relabelApp(withNamesReused(), &s); !slices.Equal(s.Labels, c.want) || s.Born != 0 {
+		relabelApp(withNamesReused(), &s)
+		if !slices.Equal(s.Labels, c.want) || s.Born != 0 {
 			t.Errorf("%s, born %d: got %+v, want %v", c.name, c.born, s, c.want)
 		}
 	}
@@ -84,7 +85,8 @@ func TestMetricsBeginWithTheApp(t *testing.T) {
 		"the autoscaler":      func() { _, _ = s.Number(all, "blog", "up") },
 		"the Prometheus API":  func() { s.ServeHTTP(httptest.NewRecorder(), prometheus.WithContext(own)) },
 	} {
-		if read(); len(asked) == 0 {
+		read()
+		if len(asked) == 0 {
 			t.Fatalf("%s: nothing was asked", name)
 		}
 		if got := <-asked; !slices.Equal(got, []string{telemetry.AppSince("blog", app.CreatedAt)}) {
@@ -105,7 +107,8 @@ func TestLinesOfAContainerFollowItsApp(t *testing.T) {
 	d.PutAllocation(cluster.Allocation{ID: "a-2", App: "blog", Observed: cluster.Observation{ContainerID: "new"}})
 	for container, want := range map[string]string{"old": "weblog", "new": "blog", "one-off": "blog"} {
 		labels := []string{"app", "blog", "source", "app", "container", container}
-		if followContainer(d.State(), labels); labels[1] != want {
+		followContainer(d.State(), labels)
+		if labels[1] != want {
 			t.Errorf("container %s is of %s, want %s", container, labels[1], want)
 		}
 	}

@@ -69,7 +69,8 @@ func (m *Manager) applyService(ctx context.Context, r *control.Report, name clus
 	if err != nil {
 		return res, err
 	}
-	if p.st = m.Store.State(); p.app(s) == nil || p.app(s).Project == nil {
+	p.st = m.Store.State()
+	if p.app(s) == nil || p.app(s).Project == nil {
 		return res, cluster.Conflict("destroying", "app %s was destroyed or renamed meanwhile", name)
 	}
 	if err = p.finish(s); err == nil && p.runIsDue(s) {
@@ -222,7 +223,8 @@ func (m *Manager) RunIfDue(ctx context.Context, r *control.Report, name cluster.
 	}
 	p := &pass{Manager: m, project: api.Project{Name: app.Project.Name}, st: st, report: r}
 	s := &service{ProjectService: api.ProjectService{Name: app.Project.Service}, plan: api.ServicePlan{App: name}}
-	if s.Declaration = p.current(s).Declaration; !p.runIsDue(s) {
+	s.Declaration = p.current(s).Declaration
+	if !p.runIsDue(s) {
 		return nil
 	}
 	return p.runOnce(ctx, s)

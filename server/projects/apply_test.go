@@ -82,7 +82,8 @@ func TestAnInterruptedOrFailedApplyFinishesTheNextTime(t *testing.T) {
 		if err := h.ApplySteps(h.Translate(strings.Replace(plainShop, "serve", "crash 1", 1)), 1000); cluster.KindOf(err) != cluster.KindRolloutFailed {
 			t.Errorf("a crash: %v", err)
 		}
-		if h.Apply(plainShop); h.ConfigOf("shop-web")["SECRET"] != secret {
+		h.Apply(plainShop)
+		if h.ConfigOf("shop-web")["SECRET"] != secret {
 			t.Error("the generated value has changed")
 		}
 	})
@@ -181,7 +182,8 @@ func TestMountsFollowTheRelease(t *testing.T) {
 			synctest.Wait()
 			var got []string
 			for a := range h.Server.Store.State().ReplicasOf("shop-db") {
-				if got = append(got, string(a.Type)); a.Observed.State != cluster.AllocationHealthy {
+				got = append(got, string(a.Type))
+				if a.Observed.State != cluster.AllocationHealthy {
 					got = append(got, a.Observed.State.String())
 				}
 				for _, m := range a.Mounts {
@@ -211,7 +213,8 @@ func TestMountsFollowTheRelease(t *testing.T) {
 		}
 		wantRunning("main data /old")
 		h.Apply(second)
-		if wantRunning("web data /new"); h.ConfigOf("shop-db")["OLD"] != "" {
+		wantRunning("web data /new")
+		if h.ConfigOf("shop-db")["OLD"] != "" {
 			t.Error("a variable that the rollback restored has stayed")
 		}
 

@@ -31,7 +31,8 @@ func TestAddressVariablesFollowTheMainDomain(t *testing.T) {
 		h.WantPlan(file, "the added domain z.example.com is used for SERVICE_FQDN_WEB")
 		listed := strings.Replace(file, "ports:", "x-paas: {domains: [own.example.com]}, ports:", 1)
 		for _, step := range [][2]string{{file, "z.example.com"}, {listed, "own.example.com"}, {file, "z.example.com"}} {
-			if h.Apply(step[0]); h.ConfigOf("shop-web")["HOST"] != step[1] {
+			h.Apply(step[0])
+			if h.ConfigOf("shop-web")["HOST"] != step[1] {
 				t.Errorf("got %v, want %s", h.ConfigOf("shop-web"), step[1])
 			}
 		}

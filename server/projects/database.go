@@ -48,10 +48,12 @@ func (p *pass) ensureDatabase(ctx context.Context, s *service) error {
 	if want == api.StandbyOff && p.actor.Restriction != "" {
 		return p.actor.Restriction.Refusal("remove a standby")
 	}
-	if s.record(change, "standby", "%s → %s", was, want); p.report == nil {
+	s.record(change, "standby", "%s → %s", was, want)
+	if p.report == nil {
 		return p.foresee(func(d *cluster.Draft) {
 			app := *p.app(s)
-			if app.Pair = nil; want != api.StandbyOff {
+			app.Pair = nil
+			if want != api.StandbyOff {
 				app.Pair = &cluster.Pair{Sync: want == api.StandbySync}
 			}
 			d.PutApp(app)
@@ -122,7 +124,8 @@ func (p *pass) createDatabase(ctx context.Context, s *service) error {
 	if in.Disk != "" {
 		text += ", on disk " + in.Disk
 	}
-	if s.record(add, "database", "%s", text); p.app(s) == nil {
+	s.record(add, "database", "%s", text)
+	if p.app(s) == nil {
 		if err := p.do(create); err != nil {
 			return err
 		}

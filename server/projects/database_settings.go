@@ -30,7 +30,8 @@ func (p *pass) scaleDatabase(ctx context.Context, s *service) error {
 		return err
 	}
 	if app.Service.SettingChanges(c.Service) == nil {
-		if in.Settings = nil; c.Plan == c.Was {
+		in.Settings = nil
+		if c.Plan == c.Was {
 			return nil
 		}
 	}
@@ -40,7 +41,8 @@ func (p *pass) scaleDatabase(ctx context.Context, s *service) error {
 	if c.Plan.CPUMilli != c.Was.CPUMilli {
 		s.record(change, "cpu", "%s → %s", cpuText(c.Was.CPUMilli), cpuText(c.Plan.CPUMilli))
 	}
-	if s.recordSettings(*app.Service, c.Service); p.report == nil {
+	s.recordSettings(*app.Service, c.Service)
+	if p.report == nil {
 		return p.foreseeDatabase(s, c)
 	}
 	res, err := p.config.Databases.ScaleService(ctx, app.Name, in)

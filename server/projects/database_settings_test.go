@@ -16,7 +16,8 @@ const tunedFile = `services:
 func wantSettings(h *servertest.Host, release cluster.ReleaseVersion, want string) {
 	h.T.Helper()
 	app, err := h.Client.App(h.T.Context(), "shop-db")
-	if h.Must(err); fmt.Sprint(app.Service.AllSettings()) != want || app.Current != release {
+	h.Must(err)
+	if fmt.Sprint(app.Service.AllSettings()) != want || app.Current != release {
 		h.T.Errorf("%s has %v, want %s with %s", app.Current, app.Service.AllSettings(), release, want)
 	}
 }

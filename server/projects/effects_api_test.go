@@ -39,7 +39,8 @@ func TestASettingMovesFromTheFileToACommand(t *testing.T) {
 		h, ctx := servertest.NewHost(t), t.Context()
 		h.Apply(`services: {web: {image: app, ports: ["80"], environment: {KEY: same}, x-paas: {traffic: {allow: [192.0.2.0/24]}}}}`)
 		h.Must(servertest.ErrorOf(h.Client.ChangeTraffic(ctx, "shop-web", api.ChangeTraffic{Allow: &[]string{"192.0.2.0/24"}})))
-		if h.Must(servertest.ErrorOf(h.Client.ChangeConfig(ctx, "shop-web", servertest.Assignments("KEY=same")))); h.LatestOf("shop-web") != 1 {
+		h.Must(servertest.ErrorOf(h.Client.ChangeConfig(ctx, "shop-web", servertest.Assignments("KEY=same"))))
+		if h.LatestOf("shop-web") != 1 {
 			t.Error("the same value has made a release")
 		}
 		h.Apply(`services: {web: {image: app, ports: ["80"]}}`)
@@ -103,11 +104,13 @@ func TestAnAgentOpensNothingAndKeepsVariables(t *testing.T) {
 		h.Change(agent.Rollback(ctx, "shop-web", api.Rollback{To: 2}))
 		h.WantConfig("shop-web", "LATER=1")
 		p, err := h.Client.Preview(ctx, "shop-web", api.PreviewRequest{Rollback: &api.Rollback{To: 1}})
-		if h.Must(err); p.Effects.OfKind(effect.Opens) == nil || p.Moves != nil {
+		h.Must(err)
+		if p.Effects.OfKind(effect.Opens) == nil || p.Moves != nil {
 			t.Errorf("the preview of a user has the effects %v and the moves %v", p.Effects, p.Moves)
 		}
 		res, err := h.Client.Rollback(ctx, "shop-web", api.Rollback{To: 1})
-		if h.Change(res, err); !strings.HasPrefix(res.URL, "http") {
+		h.Change(res, err)
+		if !strings.HasPrefix(res.URL, "http") {
 			t.Errorf("the service is public, but its address is %s", res.URL)
 		}
 	})
@@ -148,14 +151,16 @@ services:
 		in := api.PromoteProject{From: "shop-staging", To: "shop"}
 		for range 2 {
 			plan, err := h.Client.PlanPromotion(t.Context(), in)
-			if h.Must(err); plan.Releases()["search"]+plan.Releases()["indexer"] != 0 {
+			h.Must(err)
+			if plan.Releases()["search"]+plan.Releases()["indexer"] != 0 {
 				t.Error("the promotion downgrades search")
 			}
 			chosen := api.PromoteProject{From: in.From, To: in.To, Releases: plan.Releases()}
 			servertest.WantKind(t, h.RunTask(h.Client, api.TaskStep{PromoteProject: &chosen}), cluster.KindRolloutFailed, "job_failed")
 		}
 		p, err := h.Client.Preview(t.Context(), "shop-web", api.PreviewRequest{Promote: &api.Promote{From: "shop-staging-web"}})
-		if h.Must(err); h.CurrentRelease("shop-web").Prebuilt != "app:1" || p.Effects.OfKind(effect.SkipsMigration) == nil {
+		h.Must(err)
+		if h.CurrentRelease("shop-web").Prebuilt != "app:1" || p.Effects.OfKind(effect.SkipsMigration) == nil {
 			t.Errorf("web runs %s, and promoting it alone has the effects %v", h.CurrentRelease("shop-web").Prebuilt, p.Effects)
 		}
 	})
@@ -207,7 +212,8 @@ func TestANewProjectGetsOldVariablesOnlyOnRequest(t *testing.T) {
 		team := h.Invite(api.CreateUser{Name: "ann", Projects: map[cluster.ProjectName]cluster.Role{"shop": cluster.RoleOwner}})
 		servertest.WantKind(t, servertest.ErrorOf(team.UpdateProject(ctx, "shop", api.UpdateProject{RestoreConfig: true})), cluster.KindForbidden, "role")
 		now, err := h.Client.UpdateProject(ctx, "shop", api.UpdateProject{RestoreConfig: true})
-		if h.Must(err); old.ID == "" || now.ID == old.ID || now.HasFormerConfig {
+		h.Must(err)
+		if old.ID == "" || now.ID == old.ID || now.HasFormerConfig {
 			t.Errorf("the project %s became %+v", old.ID, now)
 		}
 		h.Await("the variable is back", func() bool { return h.Server.Store.State().LookupApp("shop-api").Config["PAY_TOKEN"].Shared != 0 })
@@ -226,7 +232,8 @@ func TestAFileDoesNotReachAnEnvironmentByChance(t *testing.T) {
 				Content: []byte("name: shop-billing\nservices: {web: {image: bank}}")})
 			h.Must(err)
 			plan, err := project.Plan(ctx, h.Client, file)
-			if h.Must(err); plan.Parent != "shop" || (project.Refusal(plan) == nil) != (selected != "") {
+			h.Must(err)
+			if plan.Parent != "shop" || (project.Refusal(plan) == nil) != (selected != "") {
 				t.Errorf("with -p %q: %+v", selected, plan)
 			}
 		}
@@ -240,7 +247,8 @@ func TestADeploymentKeepsTheSettingsOfAFailedFirstApply(t *testing.T) {
 			t.Fatal("the service has started without its variable")
 		}
 		h.Must(servertest.ErrorOf(h.Client.ChangeConfig(t.Context(), "shop-web", servertest.Assignments("KEY=1"))))
-		if h.MustDeploy("shop-web", map[string]string{"Procfile": "web: ok"}); h.CurrentRelease("shop-web").Processes["web"].Port != 3000 {
+		h.MustDeploy("shop-web", map[string]string{"Procfile": "web: ok"})
+		if h.CurrentRelease("shop-web").Processes["web"].Port != 3000 {
 			t.Errorf("processes: %+v", h.CurrentRelease("shop-web").Processes)
 		}
 	})

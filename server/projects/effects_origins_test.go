@@ -45,7 +45,8 @@ func TestThePreviewOfAnUnlinkNamesTheSharedValue(t *testing.T) {
 		h.Apply("services:\n  web: {image: app, depends_on: [db]}\n" + servertest.CommittedDatabase)
 		h.Must(h.Share("shop", "REDIS_URL=redis://other.example.com"))
 		p, err := h.Client.Preview(t.Context(), "shop-web", api.PreviewRequest{Unlink: "shop-db"})
-		if h.Must(err); !strings.Contains(strings.Join(p.Warnings, "\n"), "gets the shared REDIS_URL") {
+		h.Must(err)
+		if !strings.Contains(strings.Join(p.Warnings, "\n"), "gets the shared REDIS_URL") {
 			t.Errorf("warnings: %q", p.Warnings)
 		}
 	})

@@ -26,7 +26,8 @@ func TestTheStoreFindsTheResizeThatAPlanShows(t *testing.T) {
 		}
 		h.Apply(strings.Replace(file, "plan: tiny", "plan: small", 1))
 		p, err := h.Client.Preview(t.Context(), "shop-db", api.PreviewRequest{Rollback: &api.Rollback{To: 1}})
-		if h.Must(err); !p.Effects.Covers(plan.Effects[0]) {
+		h.Must(err)
+		if !p.Effects.Covers(plan.Effects[0]) {
 			t.Errorf("the return to the former plan has the effects %v", p.Effects)
 		}
 	})

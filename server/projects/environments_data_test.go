@@ -30,7 +30,8 @@ func TestACloneMakesTheBackupThatItNeeds(t *testing.T) {
 		ann := h.Invite(api.CreateUser{Name: "ann", Projects: map[cluster.ProjectName]cluster.Role{"shop": cluster.RoleDeveloper}})
 		request := api.CloneProject{From: "shop", Environment: "staging", CopyData: true}
 		plan, err := ann.PlanClone(t.Context(), request)
-		if h.Must(err); len(plan.Refusals) > 0 || !strings.Contains(fmt.Sprint(plan.Notes), "is backed up first") {
+		h.Must(err)
+		if len(plan.Refusals) > 0 || !strings.Contains(fmt.Sprint(plan.Notes), "is backed up first") {
 			t.Fatalf("refusals %v, notes %v", plan.Refusals, plan.Notes)
 		}
 		if x := h.Server.Store.State().ArchiveOf(v.App, v.Name); x != nil {
@@ -42,11 +43,13 @@ func TestACloneMakesTheBackupThatItNeeds(t *testing.T) {
 		request.IfPlan = plan.ID
 		h.Must(h.RunTask(ann, api.TaskStep{Clone: &request}))
 		copied, err := h.Server.Store.State().Volume("shop-staging-store", "rows")
-		if h.Must(err); h.Agent.Disk.Read(copied.ID) != "all rows" {
+		h.Must(err)
+		if h.Agent.Disk.Read(copied.ID) != "all rows" {
 			t.Errorf("the clone has %q", h.Agent.Disk.Read(copied.ID))
 		}
 		plan, err = ann.PlanClone(t.Context(), api.CloneProject{From: "shop", Environment: "second", CopyData: true})
-		if h.Must(err); strings.Contains(fmt.Sprint(plan.Notes), "is backed up first") {
+		h.Must(err)
+		if strings.Contains(fmt.Sprint(plan.Notes), "is backed up first") {
 			t.Errorf("a second clone makes another backup: %v", plan.Notes)
 		}
 		if x, all := h.Server.Store.State().ArchiveOf(v.App, v.Name), h.FullBackups(v.App); x.Scheduled || len(all) != 1 {

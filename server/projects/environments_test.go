@@ -160,13 +160,15 @@ func TestADeveloperOfAProjectClonesComparesAndPromotesIt(t *testing.T) {
 			t.Errorf("differences: %q", got)
 		}
 		plan, err := ann.PlanPromotion(ctx, api.PromoteProject{From: "shop-staging", To: "shop"})
-		if h.Must(err); fmt.Sprint(plan.Releases()) != "map[web:v3]" {
+		h.Must(err)
+		if fmt.Sprint(plan.Releases()) != "map[web:v3]" {
 			t.Fatalf("%+v", plan)
 		}
 		planned := h.CurrentRelease("shop-staging-web").Image
 		h.MustDeploy("shop-staging-web", map[string]string{"Procfile": "web: ok newest"})
 		h.Must(h.RunTask(ann, api.TaskStep{PromoteProject: &api.PromoteProject{From: "shop-staging", To: "shop", Releases: plan.Releases()}}))
-		if h.WantConfig("web", "TOKEN=a"); h.CurrentRelease("web").Image != planned || h.LatestOf("api") != 1 {
+		h.WantConfig("web", "TOKEN=a")
+		if h.CurrentRelease("web").Image != planned || h.LatestOf("api") != 1 {
 			t.Errorf("web runs %+v, and api is at %s", h.CurrentRelease("web"), h.LatestOf("api"))
 		}
 		h.Must(servertest.ErrorOf(h.Client.UpdateProject(ctx, "shop", api.UpdateProject{Protected: new(true)})))

@@ -33,7 +33,8 @@ func (m *Manager) ExportProject(ctx context.Context, name cluster.ProjectName, n
 		if err := cmp.Or(actor.Need(cluster.RoleViewer, app.Name), app.NoChild("nothing was exported")); err != nil {
 			return nil, err
 		}
-		if serviceOf[app.Name] = string(app.Name); app.Project != nil {
+		serviceOf[app.Name] = string(app.Name)
+		if app.Project != nil {
 			serviceOf[app.Name] = app.Project.Service
 		}
 	}
@@ -75,7 +76,8 @@ func selectApps(
 	for _, other := range others {
 		out.Notes = append(out.Notes, fmt.Sprintf("project %s has its own file: paas export -p %[1]s", other))
 	}
-	if out.Project.Name = name; name == "" {
+	out.Project.Name = name
+	if name == "" {
 		out.Project.Name = exportedProject
 		for n := 2; len(st.Members(out.Project.Name)) > 0; n++ {
 			out.Project.Name = cluster.ProjectName(fmt.Sprint(exportedProject, n))

@@ -64,7 +64,8 @@ func TestADeploymentAfterAFailedFirstReleaseHasTheSettingsOfTheFile(t *testing.T
 		}
 		h.Must(servertest.ErrorOf(h.Client.DeployImage(t.Context(), "shop-web", api.DeployImage{Image: "app:2",
 			Config: new(servertest.Assignments("KEY=1"))}, nil)))
-		if h.WantConfig("shop-web", "LEVEL=info"); h.CurrentRelease("shop-web").Declaration.Type() != cluster.ProcessMain {
+		h.WantConfig("shop-web", "LEVEL=info")
+		if h.CurrentRelease("shop-web").Declaration.Type() != cluster.ProcessMain {
 			t.Error("the service is public")
 		}
 	})

@@ -46,7 +46,8 @@ func TestAPlanListsIndependentRefusalsTogether(t *testing.T) {
 			got = append(got, n.Service+":"+n.Key)
 		}
 		want := "a:environment.A a:privileged a:x-paas.cpu a:x-paas.domains a:x-paas.memory a:x-paas.tcp b:image taken:"
-		if slices.Sort(got); strings.Join(got, " ") != want || plan.ID != "" || len(plan.Services) > 0 {
+		slices.Sort(got)
+		if strings.Join(got, " ") != want || plan.ID != "" || len(plan.Services) > 0 {
 			t.Errorf("%v: %+v", got, plan)
 		}
 	})

@@ -49,7 +49,8 @@ func TestTheVolumeOfAnImageKeepsItsData(t *testing.T) {
 			t.Fatalf("mounts: %s", first)
 		}
 		for _, keys := range []string{"image: 'db:1', environment: {A: b}", "image: 'other:1'", "image: 'db:2'"} {
-			if h.Apply(file(keys)); mountsOfApp(h, "shop-db") != first {
+			h.Apply(file(keys))
+			if mountsOfApp(h, "shop-db") != first {
 				t.Errorf("with %s, the mounts %s became %s", keys, first, mountsOfApp(h, "shop-db"))
 			}
 		}
@@ -139,7 +140,8 @@ func TestTheVolumeOfAnImageReplacesNoOtherData(t *testing.T) {
 			h := start(t)
 			h.Apply("services: {db: {image: '" + image + "', volumes: ['data:/var/lib/db/data']}}")
 			before := mountsOfApp(h, "shop-db")
-			if servertest.WantKind(t, h.ApplySteps(h.Translate(bare), 9), cluster.KindConflict, "data_move"); mountsOfApp(h, "shop-db") != before {
+			servertest.WantKind(t, h.ApplySteps(h.Translate(bare), 9), cluster.KindConflict, "data_move")
+			if mountsOfApp(h, "shop-db") != before {
 				t.Error("the mounts have changed")
 			}
 		})

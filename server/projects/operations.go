@@ -74,7 +74,8 @@ func sourcesOf(p api.Project, sources api.Uploads) api.Uploads {
 			if err == nil && !needed[source.Name] {
 				err = cluster.Invalid("body", "invalid request").Because("the source %s is repeated, or no service needs it", cluster.Quote(source.Name))
 			}
-			if delete(needed, source.Name); !yield(source, err) || err != nil {
+			delete(needed, source.Name)
+			if !yield(source, err) || err != nil {
 				return
 			}
 		}
@@ -153,7 +154,8 @@ func (m *Manager) planRest(ctx context.Context, a *control.Attempt, in api.Proje
 	var before accepted
 	risks := risksOf(m.Store.State(), plan)
 	if a.Results().Changed {
-		if a.Load(&before); !before.covers(risks) {
+		a.Load(&before)
+		if !before.covers(risks) {
 			return nil, control.Interrupted("the rest of the plan needs a new confirmation")
 		}
 		return plan, nil

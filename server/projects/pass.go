@@ -158,7 +158,8 @@ func (p *pass) try(s *service, key string, step func(*service) error) {
 	if err == nil {
 		return
 	}
-	if s.refused = true; p.report != nil {
+	s.refused = true
+	if p.report != nil {
 		p.failure = err
 	}
 	all := []error{err}

@@ -148,7 +148,8 @@ func (p *pass) owned(s *service, links []link) cluster.Owned {
 	o := cluster.Owned{Keys: slices.Collect(maps.Keys(s.Env)), Volumes: p.member(s).Owned.Volumes,
 		Autoscale: sorted(slices.Collect(maps.Keys(s.Autoscale))), Settings: s.ownedSettings()}
 	for _, l := range links {
-		if o.Links = append(o.Links, l.host); l.variable != "" {
+		o.Links = append(o.Links, l.host)
+		if l.variable != "" {
 			o.Keys = append(o.Keys, l.variable)
 		}
 	}
@@ -224,7 +225,8 @@ func (p *pass) listOrphans() {
 			continue
 		}
 		s := &service{plan: api.ServicePlan{Service: name, App: p.apps[name], Action: api.ActionOrphan}}
-		if s.Name = name; p.project.Prune {
+		s.Name = name
+		if p.project.Prune {
 			s.plan.Action = api.ActionDestroy
 		}
 		p.orphans = append(p.orphans, s.plan)

@@ -130,7 +130,8 @@ func (m *Manager) planIn(ctx context.Context, st *cluster.State, in api.Project)
 	}
 	plan := p.result()
 	plan.AcceptsShown = st.Supports(cluster.LevelConsent)
-	if noteProject(st, plan); len(plan.Refusals) == 0 {
+	noteProject(st, plan)
+	if len(plan.Refusals) == 0 {
 		plan.Verdict, lack = p.verdict()
 	}
 	return plan, lack, nil

@@ -100,7 +100,8 @@ func (r records) addApps(ctx context.Context, st *cluster.State, p cluster.Proje
 		if i < 0 {
 			continue
 		}
-		if info.Apps = append(info.Apps, page.Items[i]); app == halted {
+		info.Apps = append(info.Apps, page.Items[i])
+		if app == halted {
 			info.HaltedAt = app.Name
 		}
 		for v := range st.VolumesOf(app.Name) {

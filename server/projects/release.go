@@ -90,7 +90,8 @@ func (p *pass) commandFor(s *service, u *update) command.Command {
 		return command.ChangeConfig{By: p.by, App: s.plan.App, Set: u.release.SetConfig, Unset: u.release.UnsetConfig}
 	}
 	c := u.release
-	if c.By, c.Description = p.by, s.description(); u.newImage {
+	c.By, c.Description = p.by, s.description()
+	if u.newImage {
 		c.Image, c.Variants, c.PromotedFrom = placeholder(), nil, "" // a new image needs no role where the old one came from
 		c.Prebuilt, c.SourceDigest = s.Image, u.SourceDigest
 		if p.findImage != nil {
@@ -329,7 +330,8 @@ func (p *pass) wantedConfig(s *service, values map[string]cluster.Redacted, have
 		if err == nil {
 			err = releaseplan.CheckConfig(api.ChangeConfig{Set: map[string]cluster.Redacted{key: value}})
 		}
-		if want[key] = old; err == nil && (!had || !s.usesUnset(cluster.References(s.Env[key].Reveal()))) {
+		want[key] = old
+		if err == nil && (!had || !s.usesUnset(cluster.References(s.Env[key].Reveal()))) {
 			want[key], err = p.withReferences(s, s.Env[key].Reveal(), values)
 		}
 		refusals = append(refusals, at("environment."+key, err))

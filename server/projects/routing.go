@@ -120,7 +120,8 @@ func (p *pass) addDomains(s *service) error {
 	for _, d := range p.domains(s) {
 		op := add
 		if old := p.st.LookupDomain(d.Domain().HostPath()); old != nil && old.App == s.plan.App {
-			if op = change; api.DomainRequest(old) == d {
+			op = change
+			if api.DomainRequest(old) == d {
 				continue
 			}
 		}
@@ -163,8 +164,11 @@ func (p *pass) openPorts(s *service) error {
 				return err
 			}
 			all = append(all, port)
-		} else if op, all[i] = change, port; cluster.SamePorts(app.Ports[i:i+1], all[i:i+1]) {
-			continue
+		} else {
+			op, all[i] = change, port
+			if cluster.SamePorts(app.Ports[i:i+1], all[i:i+1]) {
+				continue
+			}
 		}
 		s.record(op, port.Protocol()+" port", "%d → %d", port.Public, port.Target)
 		s.plan.Public = append(s.plan.Public, describePort(port))

@@ -108,14 +108,17 @@ func (p *pass) storeSecret(s *service, c *command.JoinProject, name string, valu
 		return err
 	}
 	m := &c.Member
-	if m.Generated = cluster.CloneConfig(m.Generated); !p.hasRecord() {
+	m.Generated = cluster.CloneConfig(m.Generated)
+	if !p.hasRecord() {
 		m.Generated[name] = sealed[name]
 		return nil
 	}
-	if delete(m.Generated, name); len(m.Generated) == 0 {
+	delete(m.Generated, name)
+	if len(m.Generated) == 0 {
 		m.Generated = nil
 	}
-	if m.Secrets = sorted(m.Secrets, []string{name}); stored != value {
+	m.Secrets = sorted(m.Secrets, []string{name})
+	if stored != value {
 		c.Secrets = cluster.CloneConfig(c.Secrets)
 		c.Secrets[name] = sealed[name]
 	}

@@ -56,7 +56,8 @@ func hasSucceeded(app *cluster.App) bool {
 
 // finishSetup opens the services that have waited for job.
 func (p *pass) finishSetup(job *service) error {
-	if p.st = p.Store.State(); !hasSucceeded(p.app(job)) {
+	p.st = p.Store.State()
+	if !hasSucceeded(p.app(job)) {
 		return nil
 	}
 	for _, app := range p.st.Members(p.project.Name) {

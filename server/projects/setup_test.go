@@ -33,13 +33,15 @@ func TestVisitorsWaitForTheSetupJob(t *testing.T) {
 			t.Fatalf("open after a failed setup: %v", err)
 		}
 		h.WantPlan(strings.Replace(setupFile, "setup: setup", "", 1), "are admitted")
-		if h.Apply(setupFile); closed() {
+		h.Apply(setupFile)
+		if closed() {
 			t.Fatal("closed after the setup")
 		}
 		if _, err := h.Client.SetMaintenance(t.Context(), "shop-web", api.SetMaintenance{On: true}); err != nil {
 			t.Fatal(err)
 		}
-		if h.Apply(strings.ReplaceAll(setupFile, "web:1", "web:2")); !closed() {
+		h.Apply(strings.ReplaceAll(setupFile, "web:1", "web:2"))
+		if !closed() {
 			t.Error("the setup job ended a user's maintenance mode")
 		}
 	})

@@ -17,7 +17,8 @@ func (p *pass) setUpdates(s *service) error {
 	}
 	c := command.SetUpdates{By: p.by, App: app.Name, Settings: cluster.UpdateSettings{Policy: cmp.Or(s.Updates, cluster.UpdatesOff)}}
 	if s.Updates.Checks() {
-		if c.FileImage = s.Image; s.Image == "" {
+		c.FileImage = s.Image
+		if s.Image == "" {
 			return cluster.Invalid("updates", "the service cannot have an update policy").Because("it has no image from a registry").
 				WithFix("remove the key; a managed database gets alerts", "paas updates set --policy notify -a %s", app.Name)
 		}

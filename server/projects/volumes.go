@@ -128,7 +128,8 @@ func (p *pass) arrange(s *service) (err error) {
 // scale changes the replica counts that arrange has left, because a volume was still attached.
 func (p *pass) scale(s *service) error {
 	c := command.ArrangeService{By: p.by, App: s.plan.App, Quantities: p.quantities(s)}
-	if s.recordQuantities(p.app(s), p.current(s), c.Quantities); len(c.Quantities) == 0 {
+	s.recordQuantities(p.app(s), p.current(s), c.Quantities)
+	if len(c.Quantities) == 0 {
 		return nil
 	}
 	return p.do(c)

@@ -248,7 +248,8 @@ func (a *StubAgent) OpenGate(gate string) {
 	var changed []cluster.AllocationID
 	for id, r := range a.Replicas {
 		was := r.Observation
-		if a.play(r); r.Observation != was {
+		a.play(r)
+		if r.Observation != was {
 			changed = append(changed, id)
 		}
 	}

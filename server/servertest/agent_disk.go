@@ -108,7 +108,8 @@ func (d *StubDisk) copy(ctx context.Context, in mesh.VolumeRequest, t mesh.Termi
 	}
 	id := in.Volume.Volume
 	var unreadable bool
-	if d.With(func() { unreadable = d.Unreadable }); unreadable {
+	d.With(func() { unreadable = d.Unreadable })
+	if unreadable {
 		return 0, cluster.Conflict("data_backup", "the disk cannot be read")
 	}
 	if in.Files != nil && in.Files.Action != mesh.FilesImport {
@@ -135,7 +136,8 @@ func (d *StubDisk) copy(ctx context.Context, in mesh.VolumeRequest, t mesh.Termi
 				err = t.Send(ctx, mesh.Frame{Kind: mesh.FrameStdout, Data: part})
 			}
 		}
-		if d.With(func() { unreadable = d.Breaks }); unreadable {
+		d.With(func() { unreadable = d.Breaks })
+		if unreadable {
 			err = cluster.Conflict("data_backup", "the disk cannot be read")
 		}
 		return 0, err
@@ -180,7 +182,8 @@ func (d *StubDisk) file(ctx context.Context, in mesh.VolumeRequest, t mesh.Termi
 // script plays any script of a service, if Dump is set. Its result is the time.
 func (d *StubDisk) script(ctx context.Context, t mesh.Terminal, volume cluster.VolumeID) (played bool) {
 	var dump string
-	if d.With(func() { dump = d.Dump }); dump == "" {
+	d.With(func() { dump = d.Dump })
+	if dump == "" {
 		return false
 	}
 	_ = t.Send(ctx, mesh.Frame{Kind: mesh.FrameStdout, Data: []byte(cmp.Or(d.Read(volume), dump))})
@@ -192,7 +195,8 @@ func (d *StubDisk) script(ctx context.Context, t mesh.Terminal, volume cluster.V
 func (d *StubDisk) precopy(ctx context.Context, t mesh.Terminal) error {
 	for {
 		var slow bool
-		if d.With(func() { slow = d.Slow }); !slow {
+		d.With(func() { slow = d.Slow })
+		if !slow {
 			return mesh.AwaitFinalPass(ctx, t)
 		}
 		if err := wait.Sleep(ctx, 100*time.Millisecond); err != nil {

@@ -47,7 +47,8 @@ func (h *Host) DeployGated(app cluster.AppName, files map[string]string, cue, ga
 	defer cancel()
 	n := &Progress{}
 	res, err := h.Client.DeploySource(ctx, app, api.DeploySource{Archive: SourceArchive(h.T, files)}, func(p api.Progress) {
-		if n.Add(p); strings.Contains(p.Text, cue) {
+		n.Add(p)
+		if strings.Contains(p.Text, cue) {
 			h.Agent.OpenGate(gate)
 		}
 	})

@@ -150,7 +150,8 @@ func (h *Host) ExtractRequest(from server.BucketSource) extract.Request {
 func (h *Host) FullBackups(app cluster.AppName) []time.Time {
 	h.T.Helper()
 	all, err := h.Client.Archives(h.T.Context(), app)
-	if h.Must(err); len(all) != 1 {
+	h.Must(err)
+	if len(all) != 1 {
 		h.T.Fatalf("%s has the archives %+v", app, all)
 	}
 	return all[0].Full

@@ -176,7 +176,8 @@ func (h *Host) CompletedOf(app cluster.AppName) (ids []cluster.AllocationID) {
 	h.T.Helper()
 	PassTime(40 * time.Second)
 	for a := range h.Server.Store.State().ReplicasOf(app) {
-		if ids = append(ids, a.ID); !a.Completed() {
+		ids = append(ids, a.ID)
+		if !a.Completed() {
 			h.T.Errorf("%s has not completed: %+v", a.Instance(), a)
 		}
 	}

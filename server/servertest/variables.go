@@ -17,8 +17,11 @@ func Assignments(words ...string) (in api.ChangeConfig) {
 		key, template := strings.CutSuffix(key, ":")
 		if name, unset := strings.CutPrefix(key, "-"); unset {
 			in.Unset = append(in.Unset, name)
-		} else if in.Set[key] = cluster.Redacted(value); template {
-			in.Templates = append(in.Templates, key)
+		} else {
+			in.Set[key] = cluster.Redacted(value)
+			if template {
+				in.Templates = append(in.Templates, key)
+			}
 		}
 	}
 	return in
@@ -35,7 +38,8 @@ func (h *Host) Share(project cluster.ProjectName, words ...string) error {
 // Change makes a change that may start a deployment, and waits for that.
 func (h *Host) Change(res *api.DeployResult, err error) {
 	h.T.Helper()
-	if h.Must(err); res.Deployment != "" {
+	h.Must(err)
+	if res.Deployment != "" {
 		h.Must(h.Client.WatchDeployment(h.T.Context(), res.App, res.Deployment, nil))
 	}
 }

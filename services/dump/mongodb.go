@@ -141,7 +141,8 @@ func flatFields(doc []byte) map[string]string {
 		if size <= 0 || size > len(value) {
 			break
 		}
-		if fields[string(name)], rest = string(value[:size]), value[size:]; kind == text {
+		fields[string(name)], rest = string(value[:size]), value[size:]
+		if kind == text {
 			fields[string(name)] = string(value[:size-1])
 		}
 	}

@@ -132,7 +132,8 @@ func (m *mysql) setting(st *statement) string {
 		at += 2
 	}
 	if st.is(at, "GLOBAL|SESSION") {
-		if at++; st.is(at, ".") {
+		at++
+		if st.is(at, ".") {
 			at++
 		}
 	}

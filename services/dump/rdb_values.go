@@ -220,7 +220,8 @@ func decompressLZF(in []byte, limit int) (out []byte) {
 			return nil
 		}
 		from := len(out) - ((control&0x1f)<<8 | int(in[0])) - 1
-		if in = in[1:]; from < 0 {
+		in = in[1:]
+		if from < 0 {
 			return nil
 		}
 		for i := range n + 2 { // the ranges may overlap

@@ -219,11 +219,13 @@ func (s *scanner) lineComment() {
 		s.fail(&Error{"it is a dump of a whole Postgres server, with its roles and databases",
 			"dump only the app's database: pg_dump -Fc -f db.dump DATABASE"})
 	case line == "-- PostgreSQL database dump":
-		if s.unfinished[postgresEnd]++; !isPostgres {
+		s.unfinished[postgresEnd]++
+		if !isPostgres {
 			s.fail(wrongKind("Postgres", "postgres"))
 		}
 	case strings.HasPrefix(line, "-- MySQL dump "), strings.HasPrefix(line, "-- MariaDB dump "):
-		if s.unfinished[mysqlEnd]++; isPostgres {
+		s.unfinished[mysqlEnd]++
+		if isPostgres {
 			product := strings.Fields(line)[1]
 			s.fail(wrongKind(product, strings.ToLower(product)))
 		}

@@ -118,7 +118,8 @@ func (w *world) supervise(h *host) {
 		h.writes = true
 	}
 	if h.writes && role != Free && !h.suspended() && !h.leased(w.now) {
-		if h.suspendedAt = w.now; w.reverted == noSuspend {
+		h.suspendedAt = w.now
+		if w.reverted == noSuspend {
 			h.stop(false)
 			return
 		}
@@ -223,7 +224,8 @@ func (w *world) confirm(h *host, role Role) {
 		return
 	}
 	h.log = append(h.log, w.newRecord())
-	if w.replicate(s); s.connected && s.log.has(h.log.end()) {
+	w.replicate(s)
+	if s.connected && s.log.has(h.log.end()) {
 		h.ownLease = w.now
 	}
 }
@@ -238,7 +240,8 @@ func (w *world) obey(h *host, o Order) (Status, bool) {
 	case h.disk == DiskHung && o.Version != h.order.Version:
 		return Status{}, false
 	case o.Seeded && h.order.Version == 0:
-		if h.order.Role = Stop; h.running {
+		h.order.Role = Stop
+		if h.running {
 			return Status{State: Down}, true
 		}
 		return Status{State: Empty, Position: -1}, true
@@ -281,7 +284,8 @@ func (w *world) apply(h *host, o Order) {
 	if o.Role != Free && o.Role != Leased {
 		return
 	}
-	if h.sync = o.Mode == Sync; h.standby {
+	h.sync = o.Mode == Sync
+	if h.standby {
 		h.standby, h.behind = false, false
 	}
 }

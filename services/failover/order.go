@@ -78,7 +78,8 @@ func PrimaryOrder(p *cluster.Pair) Order {
 	case cluster.PairUnconfirmed:
 		o.Role = Recall
 	case cluster.PairJoining, cluster.PairInSync:
-		if o.Role = Leased; p.Sync {
+		o.Role = Leased
+		if p.Sync {
 			o.Mode = Sync
 		}
 	case cluster.PairSwitching, cluster.PairFencing:

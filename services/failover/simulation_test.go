@@ -36,7 +36,8 @@ func TestSimulation(t *testing.T) {
 	failovers, failures := 0, 0
 	for seed := *firstSeed; seed < *firstSeed+*seeds && failures < 3; seed++ {
 		w := simulate(seed, "")
-		if failovers += w.failovers; w.violation != "" {
+		failovers += w.failovers
+		if w.violation != "" {
 			failures++
 			t.Errorf("seed %d: %s\n%s", seed, w.violation, strings.Join(w.trace[max(0, len(w.trace)-30):], "\n"))
 		}
@@ -79,7 +80,8 @@ func TestALongerLeaseDoesNotReviveAFormerPrimary(t *testing.T) {
 		w.pair = w.pair.Renewed(w.now)
 		w.pair.Lease, w.messages, w.leader.orderAt = leases[2], nil, [2]time.Time{}
 		heal()
-		if w.run(10*time.Second, nil); w.violation != want {
+		w.run(10*time.Second, nil)
+		if w.violation != want {
 			t.Errorf("without %q: got %q, want %q", reverted, w.violation, want)
 		}
 	}
@@ -98,7 +100,8 @@ func TestPartitionedStandbyStallsCommitsOnce(t *testing.T) {
 			t.Errorf("offset %s: commits stalled again\n%s", offset, strings.Join(w.trace, "\n"))
 		}
 		w.parted = false
-		if w.recovers(); w.violation != "" {
+		w.recovers()
+		if w.violation != "" {
 			t.Errorf("offset %s: %s", offset, w.violation)
 		}
 	}
@@ -203,7 +206,8 @@ func (w *world) freeze(h *host) func() {
 		return nil
 	}
 	return func() {
-		if end(); h.sync {
+		end()
+		if h.sync {
 			h.waitsSince = w.now
 			w.commit(h)
 		}
@@ -250,7 +254,8 @@ func (w *world) changeLeader(*host) func() {
 		return nil
 	}
 	w.logf("no leader")
-	if w.leader = nil; w.rand.IntN(2) == 0 {
+	w.leader = nil
+	if w.rand.IntN(2) == 0 {
 		w.elect()
 		return nil
 	}
@@ -262,7 +267,8 @@ func (w *world) restoreState(h *host) func() {
 		return nil
 	}
 	w.record = w.backups[w.rand.IntN(len(w.backups))]
-	if w.pair = new(*w.pair); w.reverted != noConfirmation {
+	w.pair = new(*w.pair)
+	if w.reverted != noConfirmation {
 		w.pair.Phase = cluster.PairUnconfirmed
 	} else {
 		w.pair = w.pair.Renewed(w.now.Add(2 * time.Hour))
@@ -296,7 +302,8 @@ func (w *world) acceptLoss() {
 // lastingFault breaks the primary's host at some point of the recovery, and requires writes to resume without it. They
 // resume automatically if the standby is in sync.
 func (w *world) lastingFault() {
-	if w.run(w.duration(), nil); w.violation != "" {
+	w.run(w.duration(), nil)
+	if w.violation != "" {
 		return
 	}
 	old, s := w.primary(), w.standby()
@@ -329,7 +336,8 @@ func (w *world) recovers() {
 		return lost && w.now.Sub(v.Began) > Scale(w.pair, time.Minute)
 	}
 	for try := 0; try < 4 && w.violation == ""; try++ {
-		if w.run(20*time.Minute, func() bool { return healthy() || stranded() }); healthy() {
+		w.run(20*time.Minute, func() bool { return healthy() || stranded() })
+		if healthy() {
 			return
 		}
 		unconfirmed := w.pair.Phase == cluster.PairUnconfirmed

@@ -202,7 +202,8 @@ func (w *world) grant(l *leader, i int, then func()) {
 	w.send(h, func() {
 		clock := w.now
 		w.send(h, func() {
-			if l.members[i] = l.members[i].Granting(w.now); l != w.leader || w.pair.Version != version {
+			l.members[i] = l.members[i].Granting(w.now)
+			if l != w.leader || w.pair.Version != version {
 				l.orderAt[i], l.renewAt[i] = w.now, w.now
 				return
 			}

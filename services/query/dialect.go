@@ -119,7 +119,8 @@ func (d *Dialect) Rows(t Table, p Page) (string, error) {
 	}
 	clause := " order by "
 	for _, column := range p.Order {
-		if statement, clause = statement+clause+d.identifier(column), ", "; p.Descending {
+		statement, clause = statement+clause+d.identifier(column), ", "
+		if p.Descending {
 			statement += " desc"
 		}
 	}

@@ -199,7 +199,8 @@ func (c NoteRehearsal) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	a, action := *found, "backup.failed"
-	if a.Rehearsal, a.DamagedPacks = &c.Rehearsal, c.DamagedPacks; !c.Rehearsal.Failed {
+	a.Rehearsal, a.DamagedPacks = &c.Rehearsal, c.DamagedPacks
+	if !c.Rehearsal.Failed {
 		action = "backup.rehearsed"
 	}
 	if !c.Backup.IsZero() {

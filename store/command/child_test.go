@@ -186,12 +186,14 @@ func TestApprovalIsForOneWholeCommit(t *testing.T) {
 	if allowed() {
 		t.Error("allowed without an approval")
 	}
-	if r.must(approve(testHash(1))); !allowed() {
+	r.must(approve(testHash(1)))
+	if !allowed() {
 		t.Error("not allowed after the approval")
 	}
 	r.same(approve(testHash(1)))
 	r.same(pullRequest("1", 1, false))
-	if r.must(pullRequest("1", 2, false)); allowed() {
+	r.must(pullRequest("1", 2, false))
+	if allowed() {
 		t.Error("the approval applies to the next commit")
 	}
 	r.must(ChangeReview{By: by(9), App: "blog", ID: "1", Action: ReviewDestroy}, approve(testHash(2)))
@@ -231,7 +233,8 @@ func TestReviewSettingsAreChecked(t *testing.T) {
 	if r.app("blog-pr-1").Destroying {
 		t.Error("a further variable has destroyed the review app")
 	}
-	if r.must(on(cluster.ReviewSettings{})); !r.app("blog-pr-1-db").Destroying || r.app("blog").Reviews.Find("1").Retries != 2 {
+	r.must(on(cluster.ReviewSettings{}))
+	if !r.app("blog-pr-1-db").Destroying || r.app("blog").Reviews.Find("1").Retries != 2 {
 		t.Error("the review app that had the variable is not replaced")
 	}
 }

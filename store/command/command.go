@@ -123,7 +123,8 @@ func (b By) event(d *cluster.Draft, e cluster.Event) {
 	if !d.State().Supports(cluster.LevelEventSubjects) {
 		*about = cluster.EventSubject{}
 	}
-	if e.Args.Reason = oneLine(e.Args.Reason); !d.State().Supports(cluster.LevelCauses) {
+	e.Args.Reason = oneLine(e.Args.Reason)
+	if !d.State().Supports(cluster.LevelCauses) {
 		e.Args = cluster.EventArgs{}
 	}
 	d.Event(b.At, e)

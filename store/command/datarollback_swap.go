@@ -214,7 +214,8 @@ func swapRelease(b By, d *cluster.Draft, name cluster.AppName, r *cluster.DataRo
 	}
 	skipTrial(d, out.Deployment)
 	updateDeployment(b, d, cluster.DeploymentUpdate{ID: out.Deployment, State: cluster.DeploymentSucceeded})
-	if stopAll(b, d, name); len(r.Resumes) > 0 { // the release may have further process types
+	stopAll(b, d, name)
+	if len(r.Resumes) > 0 { // the release may have further process types
 		r.Resumes = slices.Concat(r.Resumes, stoppedSince(d, &app))
 	}
 	found, _ := d.State().Deployment(out.Deployment) // it is the newest

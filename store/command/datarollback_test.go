@@ -93,7 +93,8 @@ func TestAProcessThatWasStartedMeanwhilePreventsTheSwap(t *testing.T) {
 func TestAStoppedAppStaysStoppedAfterItsDataRollback(t *testing.T) {
 	r, _ := withDataRollback(t)
 	r.must(Stop{By: by(9), App: "blog"})
-	if r.advanceTo(cluster.DataEnded); !r.app("blog").Stops("web") {
+	r.advanceTo(cluster.DataEnded)
+	if !r.app("blog").Stops("web") {
 		t.Error("it was started")
 	}
 }
@@ -113,7 +114,8 @@ func TestAnAbandonedDataRollbackStartsItsDatabases(t *testing.T) {
 func TestADataRollbackOfAnAppThatDidNotServeIsNotReverted(t *testing.T) {
 	r, old := withDataRollback(t)
 	r.advanceTo(cluster.DataStarting)
-	if r.must(r.nextPhase("no room")); r.app("blog").DataRollback.Active() || r.primaryVolume() == old {
+	r.must(r.nextPhase("no room"))
+	if r.app("blog").DataRollback.Active() || r.primaryVolume() == old {
 		t.Errorf("%+v", r.app("blog").DataRollback)
 	}
 }

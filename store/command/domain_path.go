@@ -16,7 +16,8 @@ func (c AddDomain) putPath(d *cluster.Draft) (Outcome, error) {
 		}
 		return c.add(d)
 	}
-	if x.CreatedAt, x.CreatedBy = old.CreatedAt, old.CreatedBy; x == *old {
+	x.CreatedAt, x.CreatedBy = old.CreatedAt, old.CreatedBy
+	if x == *old {
 		return Outcome{}, errUnchanged
 	}
 	if err := c.checkRedirect(d.State()); err != nil {

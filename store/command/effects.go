@@ -73,7 +73,8 @@ func effectsOf(c Command, d cluster.Diff) (effect.List, error) {
 	all, err := effect.Of(d, cmp.Or(c.by().Terms, &effect.Terms{}).Databases)
 	for i, e := range all {
 		verdict := effect.RuleFor(e.Kind).SideEffect
-		if all[i].Confirm = isSideEffect(d.New, c, e) && verdict == effect.Ask; verdict == effect.Refuse {
+		all[i].Confirm = isSideEffect(d.New, c, e) && verdict == effect.Ask
+		if verdict == effect.Refuse {
 			return nil, cluster.Conflict("data_move", "nothing was released").Because("it %s", e.Text).
 				WithFix("in the Compose file, mount that volume or a new one at "+e.Subject+", and apply it", "paas apply")
 		}

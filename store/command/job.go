@@ -186,7 +186,8 @@ func (c ApplyPlan) fire(d *cluster.Draft) (fired int) {
 		if f.Missed != nil && f.Missed.Due.After(job.LastDue) {
 			job = skipRun(c.By, job, f.Missed.Due, f.Missed.Reason)
 		}
-		if job.LastDue = f.Due; f.Node != "" {
+		job.LastDue = f.Due
+		if f.Node != "" {
 			job.Runs, job.SkippedSince = at.Slot, time.Time{}
 			placeRun(c.By, d, at, cluster.Run{Due: f.Due})
 		} else if f.Skipped != "" {
@@ -270,7 +271,8 @@ func recordResult(b By, d *cluster.Draft, a *cluster.Allocation, r cluster.RunRe
 		e.Action = "job.recovered"
 		b.event(d, e)
 	}
-	if r.RecordedAt = b.At; exists {
+	r.RecordedAt = b.At
+	if exists {
 		putJob(d, a.App, a.Type, job.Record(r))
 	}
 }
@@ -326,7 +328,8 @@ func resumeJobs(b By, app *cluster.App, types []cluster.ProcessType) {
 }
 
 func restartSchedule(b By, job cluster.JobState) cluster.JobState {
-	if job.SkippedSince = (time.Time{}); b.At.After(job.LastDue) {
+	job.SkippedSince = (time.Time{})
+	if b.At.After(job.LastDue) {
 		job.LastDue = b.At
 	}
 	return job

@@ -130,7 +130,8 @@ func (c RaiseFeatureLevel) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	migrates := !s.Supports(cluster.LevelOrigins) && c.Level >= cluster.LevelOrigins
 	s.FeatureLevel = c.Level
-	if d.PutSettings(s); migrates {
+	d.PutSettings(s)
+	if migrates {
 		assignIssuers(d)
 		migrateTasks(d)
 		migrateResets(d)

@@ -70,7 +70,8 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 		others[i].Retired = other.Retired || other.Variable == c.Variable && retiresLinks(d)
 	}
 	maps.Copy(config.Set, c.Followers)
-	if app.Links = append(others, link); !exists {
+	app.Links = append(others, link)
+	if !exists {
 		app.NextLink = (link.Number + 1) % cluster.LinkNumbers
 	}
 	d.PutApp(app)

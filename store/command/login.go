@@ -26,7 +26,8 @@ func (c SetCodes) apply(d *cluster.Draft) (Outcome, error) {
 		if u, err = u.Spend(c.Proof); err != nil {
 			return Outcome{}, err
 		}
-		if text = string(c.Name) + " has new recovery codes"; c.Codes == nil {
+		text = string(c.Name) + " has new recovery codes"
+		if c.Codes == nil {
 			text = sentence(d, "user.second_factor/off", c.Name)
 		}
 	case c.Codes == nil:

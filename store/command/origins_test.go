@@ -51,7 +51,8 @@ func TestARejectionOutlivesItsReleaseAndEndsWithAnUndo(t *testing.T) {
 	r.release(1, nil)
 	r.release(2, nil)
 	r.goLive(Rollback{By: by(2), App: "blog"})
-	if r.goLive(Rollback{By: by(2), App: "blog"}); r.app("blog").Rejections != nil {
+	r.goLive(Rollback{By: by(2), App: "blog"})
+	if r.app("blog").Rejections != nil {
 		t.Errorf("after an undo: %+v", r.app("blog").Rejections)
 	}
 	r.goLive(Rollback{By: by(2), App: "blog"})
@@ -78,12 +79,14 @@ func TestTheLevelOfOriginsKeepsWhatServes(t *testing.T) {
 	r.must(SetTraffic{By: by(2), App: "blog", Rules: &cluster.TrafficRules{Allow: []string{"0.0.0.0/0"}}})
 	r.release(1, &file)
 	r.release(2, &file)
-	if r.goLive(Rollback{By: by(2), App: "blog"}); r.app("blog").Rejections != nil {
+	r.goLive(Rollback{By: by(2), App: "blog"})
+	if r.app("blog").Rejections != nil {
 		t.Error("an older server would not store the rejection")
 	}
 	r.wantTraffic(file)
 	r.must(RaiseFeatureLevel{By: by(3), Level: cluster.LevelOrigins})
-	if r.release(1, &file); len(r.app("blog").Rejections) != 1 {
+	r.release(1, &file)
+	if len(r.app("blog").Rejections) != 1 {
 		t.Errorf("rejections: %+v", r.app("blog").Rejections)
 	}
 	r.wantTraffic(file)

@@ -165,7 +165,8 @@ func TestAPairThatLostBothVolumesCanStartEmpty(t *testing.T) {
 		t.Errorf("the hint is %q", e.Hint)
 	}
 	r.moveThrough(cluster.PairEnding)
-	if r.must(accept); r.app("db").Pair.IsSeeded() {
+	r.must(accept)
+	if r.app("db").Pair.IsSeeded() {
 		t.Error("the empty primary would refuse its order")
 	}
 }

@@ -57,7 +57,8 @@ func TestAgentTokensNeedServersThatEnforceThem(t *testing.T) {
 		"unknown restriction": func(t *cluster.Token) { t.Restriction = "robot" },
 	} {
 		bad := c.Token
-		if change(&bad); cluster.KindOf(bad.Validate()) != cluster.KindInvalid {
+		change(&bad)
+		if cluster.KindOf(bad.Validate()) != cluster.KindInvalid {
 			t.Errorf("%s: a restricted token is valid", name)
 		}
 	}

@@ -112,7 +112,8 @@ func (c ApplyPlan) authorize(p permission) error {
 			return p.needDeveloper(x.App)
 		}
 	}
-	if c.Plan.Deployments = nil; !c.Plan.Empty() {
+	c.Plan.Deployments = nil
+	if !c.Plan.Empty() {
 		return errPlatformOnly()
 	}
 	return nil

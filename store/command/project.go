@@ -48,7 +48,8 @@ func (c JoinProject) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	before := app
-	if app.Project = &c.Member; c.Create && d.State().Temporary(&app) {
+	app.Project = &c.Member
+	if c.Create && d.State().Temporary(&app) {
 		app.FixedKey = temporaryKey(d, c.App)
 	}
 	if err := c.link(d, &app); err != nil {
@@ -114,7 +115,8 @@ func (c JoinProject) link(d *cluster.Draft, app *cluster.App) error {
 		if !set || variable == l.Variable {
 			continue
 		}
-		if app.Links[i].Variable = variable; variable == "" {
+		app.Links[i].Variable = variable
+		if variable == "" {
 			app.Links[i].Pool = l.Pool && len(l.Databases) > 0
 			continue
 		}

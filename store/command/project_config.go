@@ -41,7 +41,8 @@ func (c ChangeProjectConfig) restore(p *cluster.Project) (map[string]cluster.Sec
 			WithFix("unset those first", "paas config unset %s -p %s", keys[0], p.Name)
 	}
 	all := slices.Clone(p.FormerConfigs)
-	if all[i].Config = left; len(left) == 0 {
+	all[i].Config = left
+	if len(left) == 0 {
 		all = slices.Delete(all, i, i+1)
 	}
 	p.FormerConfigs = append([]cluster.FormerConfig(nil), all...)

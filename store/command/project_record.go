@@ -234,7 +234,8 @@ func (c UpdateProject) apply(d *cluster.Draft) (Outcome, error) {
 		}
 	}
 	if c.File != nil {
-		if p.File = c.File.Content; c.File.Template != "" {
+		p.File = c.File.Content
+		if c.File.Template != "" {
 			p.Template, p.Notes = c.File.Template, c.File.Notes
 		}
 	}

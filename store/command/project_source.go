@@ -15,7 +15,8 @@ func (c SetSource) setInProject(d *cluster.Draft, s cluster.Source) error {
 	if p.Source != nil && p.Source.ID == s.ID {
 		next = *p.Source
 	}
-	if next.Source = s; c.Branch != "" {
+	next.Source = s
+	if c.Branch != "" {
 		next.Branch = c.Branch
 	}
 	if c.Files != nil && !slices.Equal(*c.Files, next.Files) {
@@ -49,7 +50,8 @@ func (c RecordSource) recordInProject(d *cluster.Draft) {
 		s.Approval = nil
 	}
 	if a := c.Applied; a != nil {
-		if s.Uses = a.Uses; a.Approval != nil {
+		s.Uses = a.Uses
+		if a.Approval != nil {
 			s.Approval = a.Approval
 		}
 		if len(a.Services) > 0 {

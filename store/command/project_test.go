@@ -29,7 +29,8 @@ func (r *replica) wantMounts(t cluster.ProcessType, want string) {
 	for _, m := range r.state.MountsOf("blog", t) {
 		got = append(got, fmt.Sprint(m.Volume.Name, ":", m.Path))
 	}
-	if slices.Sort(got); strings.Join(got, " ") != want {
+	slices.Sort(got)
+	if strings.Join(got, " ") != want {
 		r.tb.Errorf("%s mounts %v, want %s", t, got, want)
 	}
 }
@@ -102,7 +103,8 @@ func TestAFailedReleaseRestoresTheVolumeOfAScaledService(t *testing.T) {
 	out := r.releaseWith("web")
 	r.must(ArrangeService{By: by(6), App: "blog", Quantities: map[cluster.ProcessType]int{"web": 3}})
 	r.end(7, out.Deployment, cluster.DeploymentFailed)
-	if r.wantMounts("web", "data:/data"); r.app("blog").Quantity("web") != 1 {
+	r.wantMounts("web", "data:/data")
+	if r.app("blog").Quantity("web") != 1 {
 		t.Errorf("web has %d replicas", r.app("blog").Quantity("web"))
 	}
 }

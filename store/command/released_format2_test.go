@@ -44,7 +44,8 @@ var addedSinceFormat2 = map[string]string{
 func TestFormat2CommandsKeepTheirNumbers(t *testing.T) {
 	i := typeUnknown
 	for line := range releasedLines(format2Commands) {
-		if i++; fmt.Sprintf("%d %T\n", i, newCommand(i)) != line {
+		i++
+		if fmt.Sprintf("%d %T\n", i, newCommand(i)) != line {
 			t.Errorf("command %d is %T, was: %s", i, newCommand(i), line)
 		}
 	}

@@ -25,7 +25,8 @@ func (r *replica) push(commit int, refs ...string) {
 func (r *replica) expire(days ...int) string {
 	for _, day := range days {
 		c, before := ExpireBranches{By: onDay(day), App: "blog"}, r.state
-		if r.must(c); c.Due(before) != (r.state != before) {
+		r.must(c)
+		if c.Due(before) != (r.state != before) {
 			r.tb.Errorf("day %d: Due is %t", day, c.Due(before))
 		}
 	}

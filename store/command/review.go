@@ -41,7 +41,8 @@ func (c SetReviews) apply(d *cluster.Draft) (Outcome, error) {
 		}
 	}
 	revoked := reviews.RevokedBy(settings)
-	if reviews.Open = slices.Clone(reviews.Open); revoked || !slices.Equal(reviews.Inherit, settings.Inherit) {
+	reviews.Open = slices.Clone(reviews.Open)
+	if revoked || !slices.Equal(reviews.Inherit, settings.Inherit) {
 		retryTrusted(s, u, &reviews)
 	}
 	reviews.ReviewSettings = settings
@@ -238,7 +239,8 @@ func (c ChangeReview) apply(d *cluster.Draft) (Outcome, error) {
 		if err := c.checkApproval(r); err != nil {
 			return Outcome{}, err
 		}
-		if r.Approved = c.Commit; !r.Outdated() { // its earlier app was destroyed
+		r.Approved = c.Commit
+		if !r.Outdated() { // its earlier app was destroyed
 			r.Retries++
 		}
 		e.Action, e.Text = "review.approved", fmt.Sprintf("commit %s of %s approved", c.Commit, c.ID.Describe())

@@ -173,7 +173,8 @@ func keepReadOnly(next, current *cluster.Release) {
 			all[t] = p
 		}
 	}
-	if protect(next.Processes); next.Declaration != nil { // a later push takes its processes from there
+	protect(next.Processes)
+	if next.Declaration != nil { // a later push takes its processes from there
 		next.Declaration = new(*next.Declaration)
 		next.Declaration.Processes = cluster.CloneConfig(next.Declaration.Processes)
 		protect(next.Declaration.Processes)

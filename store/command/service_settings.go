@@ -24,7 +24,8 @@ func (c ConfigureService) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	next := *app.Service
-	if next.Settings = nil; len(c.Settings) > 0 {
+	next.Settings = nil
+	if len(c.Settings) > 0 {
 		next.Settings = maps.Clone(c.Settings)
 	}
 	changes := app.Service.SettingChanges(next)

@@ -15,7 +15,8 @@ func TestDatabaseSettingsReachTheArchive(t *testing.T) {
 	r.refuse(configure("blog", "8MB"), cluster.KindConflict, "service")
 	r.must(configure("db", "8MB"))
 	before := r.state
-	if r.must(configure("db", "8MB")); r.state != before {
+	r.must(configure("db", "8MB"))
+	if r.state != before {
 		t.Error("the same value changed the state")
 	}
 	if got := r.state.Archive(archiveID).Service.Settings; got["work_mem"] != "8MB" {

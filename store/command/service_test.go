@@ -74,7 +74,8 @@ func TestExtensionsReachTheArchiveAndAreNeverRemoved(t *testing.T) {
 	r.refuse(AddExtensions{By: by(3), App: "blog", Names: []string{"postgis"}}, cluster.KindConflict, "service")
 	r.must(add("postgis"), add("pgvector"))
 	before := r.state
-	if r.must(add(), add("postgis")); r.state != before {
+	r.must(add(), add("postgis"))
+	if r.state != before {
 		t.Error("an extension that the service has changed the state")
 	}
 	for _, s := range []*cluster.Service{r.app("db").Service, r.state.Archive(archiveID).Service} {

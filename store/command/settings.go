@@ -75,7 +75,8 @@ func putSetting(s *cluster.State, next *cluster.Settings, name string, v cluster
 	case setting.Domain:
 		domain := cluster.Hostname(v.Text)
 		next.OldDomains = slices.DeleteFunc(next.BaseDomains(), func(h cluster.Hostname) bool { return h == domain })
-		if next.Domain = domain; len(next.OldDomains) == 0 {
+		next.Domain = domain
+		if len(next.OldDomains) == 0 {
 			next.OldDomains = nil // as after a snapshot
 		}
 	case setting.OldDomains:

@@ -103,7 +103,8 @@ func (c AdvanceTask) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, cmp.Or(err, errUnchanged)
 	}
 	t := *found
-	if t.UpdatedAt = c.At; c.Step > t.Step {
+	t.UpdatedAt = c.At
+	if c.Step > t.Step {
 		t.Step, t.Attempts = c.Step, 0
 		t = withDetails(t, func(x *cluster.TaskDetails) { x.Results = cluster.StepResults{} })
 	}

@@ -51,7 +51,8 @@ func (c SetTraffic) apply(d *cluster.Draft) (Outcome, error) {
 	if was.Equal(now) && cluster.SameTraffic(own, app.OwnTraffic) {
 		return Outcome{}, errUnchanged
 	}
-	if app.Traffic = nil; !now.Empty() {
+	app.Traffic = nil
+	if !now.Empty() {
 		app.Traffic = &now
 	}
 	app.OwnTraffic = own
@@ -69,7 +70,8 @@ func (c SetTraffic) ownRules(s *cluster.State, app *cluster.App, was, now cluste
 	case !s.Supports(cluster.LevelOrigins):
 		return new(app.OwnTraffic.With(was, now))
 	case c.Claim != nil: // as if the named rules were new
-		if was.SignIn = was.SignIn && !c.Claim.SignIn; len(c.Claim.Allow) > 0 {
+		was.SignIn = was.SignIn && !c.Claim.SignIn
+		if len(c.Claim.Allow) > 0 {
 			was.Allow = nil
 		}
 		was.Deny = unclaimed(was.Deny, c.Claim.Deny)
@@ -96,14 +98,16 @@ func adoptTraffic(b By, d *cluster.Draft, r *cluster.Release, app *cluster.App) 
 	if file != nil && !s.Supports(cluster.LevelOrigins) { // older servers replace all rules
 		now, own.SignIn, own.Except = *file, false, nil
 	}
-	if own.User, own.PasswordHash, app.OwnTraffic = "", "", &own; file == nil {
+	own.User, own.PasswordHash, app.OwnTraffic = "", "", &own
+	if file == nil {
 		app.OwnTraffic = nil
 	}
 	now.User, now.PasswordHash = was.User, was.PasswordHash
 	if !now.SignIn {
 		now.SignIn, now.Except = was.SignIn, was.Except
 	}
-	if app.Traffic = nil; !now.Empty() {
+	app.Traffic = nil
+	if !now.Empty() {
 		app.Traffic = &now
 	}
 	text := now.Since(was, describeFileRules(d, r))

@@ -30,7 +30,8 @@ func checkUnit(d *cluster.Draft, u cluster.Unit) (err error) {
 
 // unitEvent records an event of an app or a project. A project has no events of its own, so the text names it.
 func unitEvent(b By, d *cluster.Draft, u cluster.Unit, e cluster.Event) {
-	if e.App = u.App; u.Project != "" {
+	e.App = u.App
+	if u.Project != "" {
 		e.Text = u.String() + ": " + e.Text
 	}
 	b.event(d, e)

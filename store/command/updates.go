@@ -38,7 +38,8 @@ func (c SetUpdates) apply(d *cluster.Draft) (Outcome, error) {
 	if next == was && fromFile == u.FromFile {
 		return Outcome{}, errUnchanged
 	}
-	if u.Settings = next; next != was {
+	u.Settings = next
+	if next != was {
 		u.Handled = c.At
 	}
 	c.record(d, cluster.Event{Action: "updates.set", App: c.App, Before: string(was.Policy), After: string(next.Policy)},
@@ -83,7 +84,8 @@ func (c RecordImageCheck) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	u := app.OwnUpdates()
 	c.Check.Error = clip(c.Check.Error, maxFailure)
-	if u.Check = &c.Check; c.Handled {
+	u.Check = &c.Check
+	if c.Handled {
 		u.Handled = c.At
 	}
 	r, err := d.State().Release(app.Name, app.Current)

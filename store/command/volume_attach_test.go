@@ -28,7 +28,8 @@ func TestProcessTypesShareAVolumeOnOneNode(t *testing.T) {
 	for _, a := range r.state.Holders(r.volume("data")) {
 		paths = append(paths, a.Mounts[0].Path)
 	}
-	if slices.Sort(paths); !slices.Equal(paths, []string{"/data", "/uploads"}) {
+	slices.Sort(paths)
+	if !slices.Equal(paths, []string{"/data", "/uploads"}) {
 		t.Errorf("mounted at %q", paths)
 	}
 	r.refuse(Scale{By: by(10), App: "blog", Quantities: map[cluster.ProcessType]int{"worker": 2}}, cluster.KindConflict, "volume_single")

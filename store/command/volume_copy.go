@@ -167,7 +167,8 @@ func (c BeginCopy) apply(d *cluster.Draft) (Outcome, error) {
 		if err != nil {
 			return Outcome{}, err
 		}
-		if c.Copy.Source = source.ID; c.Copy.Kind == cluster.CopyMove {
+		c.Copy.Source = source.ID
+		if c.Copy.Kind == cluster.CopyMove {
 			begin = BeginMove{By: c.By, App: c.App, Name: source.Name, To: c.Name, Node: c.Node}
 		}
 	}
@@ -234,7 +235,8 @@ func (c AttemptCopy) apply(d *cluster.Draft) (Outcome, error) {
 		v, next := *target, *target.Copy
 		if next.Phase != cluster.CopyPreparing {
 			discard(d, target)
-			if v.ID = nextVolumeID(d); target.ID == found.ID {
+			v.ID = nextVolumeID(d)
+			if target.ID == found.ID {
 				c.event(d, cluster.Event{Action: "copy.restarted", App: v.App, Target: string(v.Name),
 					Text: v.Operation() + " was interrupted and is restarting"})
 			}
@@ -298,7 +300,8 @@ func (c FinishCopy) apply(d *cluster.Draft) (Outcome, error) {
 		next.Phase = cluster.CopyStarting
 	case cluster.CopyMove:
 		source := d.State().VolumeByID(v.App, v.Copy.Source)
-		if finish.Replaces = source.Name; d.State().IsLeftover(source) {
+		finish.Replaces = source.Name
+		if d.State().IsLeftover(source) {
 			d.AddLeftoverVolume(v)
 		}
 	default:

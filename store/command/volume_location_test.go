@@ -26,7 +26,8 @@ func TestALocationIsOfferedAndExposesNoOtherVolume(t *testing.T) {
 		{Disk: "/mnt/big", Directory: "/mnt/big/a"}: cluster.KindInvalid,
 	} {
 		c := CreateVolume{By: by(9), App: "other", Name: "data", Location: at}
-		if r.refuse(c, kind, "volume_location"); levelNeeded(c) != cluster.LevelOffers {
+		r.refuse(c, kind, "volume_location")
+		if levelNeeded(c) != cluster.LevelOffers {
 			t.Errorf("%+v needs level %d", at, levelNeeded(c))
 		}
 	}

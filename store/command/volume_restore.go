@@ -101,7 +101,8 @@ func finishInPlace(b By, d *cluster.Draft, v *cluster.Volume) error {
 		ended, next := *found, *found
 		ended.EndedAt, ended.Scheduled, ended.Replaced = b.At, false, true
 		next.ID, next.CreatedAt, next.Rehearsal, next.VerifiedAt = archiveIDOf(v.Copy), b.At, nil, time.Time{}
-		if next.Origin = originOf(d.State(), v); d.State().Supports(cluster.LevelOrigins) {
+		next.Origin = originOf(d.State(), v)
+		if d.State().Supports(cluster.LevelOrigins) {
 			ended.KeptIn = old.ID
 			// No backup has imported data yet. As after any other write, the latest one is the best until the next.
 			next.Origin = cmp.Or(next.Origin, &cluster.BackupPoint{Archive: found.ID})

@@ -39,7 +39,8 @@ func TestDashboardQueriesKnownMetrics(t *testing.T) {
 	if err := json.Unmarshal(text, &dashboard); err != nil {
 		t.Fatal(err)
 	}
-	if walk(dashboard); len(queries) < 15 {
+	walk(dashboard)
+	if len(queries) < 15 {
 		t.Fatalf("only %d queries were found", len(queries))
 	}
 	known := []string{}

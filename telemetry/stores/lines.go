@@ -144,7 +144,8 @@ type logRow map[string]string
 func (f logRow) withColors() logRow {
 	if colored, ok := f[coloredField]; ok {
 		f = maps.Clone(f)
-		if delete(f, coloredField); f["_msg"] == logline.StripColors(colored) { // a query may have changed it
+		delete(f, coloredField)
+		if f["_msg"] == logline.StripColors(colored) { // a query may have changed it
 			f["_msg"] = colored
 		}
 	}

@@ -32,7 +32,8 @@ func TestTheLogQuotaAlsoLimitsTheCurrentDay(t *testing.T) {
 			t.Fatalf("%d bytes with a quota of %d: %v", sizeOf(s.logs.dir), quota, err)
 		}
 		got := texts(t, s, logline.Search{Apps: []cluster.AppName{"blog"}})
-		if slices.Sort(got); !slices.Equal(got, want) {
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
 			t.Errorf("a quota of %d leaves %q, want %q", quota, got, want)
 		}
 	}

@@ -83,7 +83,8 @@ func (s *Stores) append(ctx context.Context, b *telemetry.PackedBatch) error {
 	err := b.Each(func(set *telemetry.PackedSet) error {
 		if open += len(set.Values); open > commitEvery {
 			err := s.commit(app)
-			if app, open = s.metrics.Appender(ctx), len(set.Values); err != nil {
+			app, open = s.metrics.Appender(ctx), len(set.Values)
+			if err != nil {
 				return err
 			}
 		}

@@ -137,7 +137,8 @@ func TestAWorkerWithAPortIsAPrivateService(t *testing.T) {
 	repo.Commit("main", forgetest.Files{"Procfile": "worker: ok\n"})
 	u.Submit("/new/git", "search is live", "url", repo.URL, "token", forgetest.Token, "command", "", "worker", "yes", "port", "9200")
 	page, err := servertest.ReadPage(u.Web, "https://"+u.Server.Addr().String()+"/apps/search", "")
-	if servertest.WantText(t, page, "private, at search.internal"); err != nil || strings.Contains(page, "requests per second") {
+	servertest.WantText(t, page, "private, at search.internal")
+	if err != nil || strings.Contains(page, "requests per second") {
 		t.Errorf("its page speaks of requests, or is missing: %v", err)
 	}
 	u.CreateApp("blog")

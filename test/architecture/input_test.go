@@ -29,7 +29,8 @@ func TestUntrustedInputPassesItsGate(t *testing.T) {
 		for _, s := range code(t) {
 			ast.Inspect(s.file, func(n ast.Node) bool {
 				if call, ok := n.(*ast.SelectorExpr); ok && calls.MatchString(types.ExprString(call)) {
-					if seen[s.path] = true; !slices.Contains(gate.files, s.path) {
+					seen[s.path] = true
+					if !slices.Contains(gate.files, s.path) {
 						t.Errorf("%s: %s is unsafe with untrusted input: use %s", s.at(n), call.Sel, gate.instead)
 					}
 				}

@@ -66,7 +66,8 @@ func TestOutgoingConnectionsPassTheGuard(t *testing.T) {
 			continue
 		}
 		for _, n := range s.connections() {
-			if seen[s.path] = true; unguarded[s.path] == "" {
+			seen[s.path] = true
+			if unguarded[s.path] == "" {
 				t.Errorf("%s: connects without the guard: use Plane.Guard, or give the reason in unguarded", s.at(n))
 			}
 		}

@@ -22,7 +22,8 @@ func TestLargeClustersArePagedAndSearched(t *testing.T) {
 	for _, path := range []string{"/palette", "/builds", "/databases", "/domains", "/cluster", "/"} {
 		s.open(path, "light", 360)
 		size := evaluate[int](s, `performance.getEntriesByType("navigation")[0].decodedBodySize`)
-		if t.Logf("%s has %d bytes", path, size); size == 0 || size > 50_000 {
+		t.Logf("%s has %d bytes", path, size)
+		if size == 0 || size > 50_000 {
 			t.Errorf("%s has %d bytes", path, size)
 		}
 		if path != "/palette" && evaluate[int](s, `document.documentElement.scrollWidth`) > 360 { // that is shown in a dialog

@@ -242,7 +242,8 @@ func TestPushOverSSHThroughAFollower(t *testing.T) {
 	f.must(dir, "apps", "create", "shop")
 	f.must(dir, "keys", "add", user.publicKey)
 	remote := f.trustHostKey("shop")
-	if contains(t, "remote", remote, follower.addr+":2222"); f.leader() != leader {
+	contains(t, "remote", remote, follower.addr+":2222")
+	if f.leader() != leader {
 		t.Fatal("the leader has changed")
 	}
 	f.must(dir, "git", "remote", "--ssh")
@@ -282,7 +283,8 @@ func TestGitHubAppIsCreatedInABrowser(t *testing.T) {
 		t.Error("a private domain has an active webhook")
 	}
 	var app struct{ ID int }
-	if h.into(&app, h.home, "source", "github"); app.ID != githubtest.AppID {
+	h.into(&app, h.home, "source", "github")
+	if app.ID != githubtest.AppID {
 		t.Errorf("the App has the ID %d", app.ID)
 	}
 	h.must(h.home, "source", "github", "remove", "--yes")

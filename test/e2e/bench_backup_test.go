@@ -87,7 +87,8 @@ type fileSet struct {
 func (s fileSet) write(t *testing.T, dir string, nth int) {
 	random, block := rand.NewChaCha8([32]byte{byte(nth)}), make([]byte, s.blockBytes)
 	for i := 0; i < s.blocks; i += nth {
-		if _, _ = random.Read(block); i%3 == 2 {
+		_, _ = random.Read(block)
+		if i%3 == 2 {
 			copy(block, hex.EncodeToString(block[:len(block)/2]))
 		}
 		name := fmt.Sprintf("%s/%d/%d", dir, i/s.blocksInOne/200, i/s.blocksInOne)

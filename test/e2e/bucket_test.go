@@ -61,7 +61,8 @@ func (h *host) stateBackedUp(bucket []string) {
 	h.must(h.home, "apps", "create", "marker-"+began.Format("150405"))
 	h.await("the state is backed up", 2*time.Minute, func() string {
 		var all []struct{ At time.Time }
-		if h.into(&all, h.home, slices.Concat([]string{"backup", "list", "--json"}, bucket)...); all[len(all)-1].At.Before(began) {
+		h.into(&all, h.home, slices.Concat([]string{"backup", "list", "--json"}, bucket)...)
+		if all[len(all)-1].At.Before(began) {
 			return "the newest backup is of " + all[len(all)-1].At.String()
 		}
 		return ""

@@ -62,7 +62,8 @@ func TestFaultClusterBuilds(t *testing.T) {
 // mustDeploy may be called by any goroutine.
 func (h *host) mustDeploy(dir string, args ...string) string {
 	out, errs, code := h.paas(dir, args...)
-	if h.t.Log(errs, out); code != 0 {
+	h.t.Log(errs, out)
+	if code != 0 {
 		h.t.Errorf("paas %s: exit %d", args[0], code)
 	}
 	return errs + out

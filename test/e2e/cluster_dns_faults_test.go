@@ -105,7 +105,8 @@ func TestFaultClusterDNSFollowsTheRouters(t *testing.T) {
 		f.bed.must(t, how, m.index)
 		f.awaitRecords(time.Minute, others...)
 		t.Logf("RESULT %s %s (%s, lossy: %t): its records are gone after %s", how, m.name, role, lossy, time.Since(began).Round(10*time.Millisecond))
-		if within(t, "the records are gone", time.Since(began), 15*time.Second); how == "kill" {
+		within(t, "the records are gone", time.Since(began), 15*time.Second)
+		if how == "kill" {
 			m.pid = 0
 			m.powerOn()
 		}

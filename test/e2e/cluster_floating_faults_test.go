@@ -96,7 +96,8 @@ func (f *fleet) recovery(ip string, since time.Time) (took func() time.Duration)
 	})
 	return func() time.Duration {
 		f.t.Helper()
-		if requests.Wait(); len(first) == 0 {
+		requests.Wait()
+		if len(first) == 0 {
 			f.t.Fatalf("%s is not served after 30 s", ip)
 		}
 		return (<-first).Round(10 * time.Millisecond)
@@ -194,7 +195,8 @@ func (f *fleet) loseEachHolder(limit time.Duration, repair func()) {
 				f.t.Errorf("%s still holds the address", m.name)
 			}
 			returned := time.Now()
-			if stop(); how == "kill" {
+			stop()
+			if how == "kill" {
 				m.pid = 0
 				m.powerOn()
 			}
@@ -271,7 +273,8 @@ func TestFaultClusterFloatingAddressHasOneHolder(t *testing.T) {
 		next := f.holder(time.Second)
 		repair()
 		f.exports(time.Minute)
-		if f.allUp(time.Minute); f.holder(10*time.Second) != next {
+		f.allUp(time.Minute)
+		if f.holder(10*time.Second) != next {
 			t.Errorf("%s: the address has moved again", fault)
 		}
 	}
@@ -397,7 +400,8 @@ func TestFaultClusterFloatingHook(t *testing.T) {
 		return holder
 	}
 	first := served()
-	if first.powerOff(); served() == first {
+	first.powerOff()
+	if served() == first {
 		t.Error("the address has not moved")
 	}
 }

@@ -48,10 +48,12 @@ func TestFaultClusterWritesOutlastTheLeader(t *testing.T) {
 		began := time.Now()
 		addOne()
 		took := time.Since(began).Round(10 * time.Millisecond)
-		if t.Logf("RESULT %s (lossy: %t): the write took %s", name, i >= len(trials), took); took >= 5*time.Second {
+		t.Logf("RESULT %s (lossy: %t): the write took %s", name, i >= len(trials), took)
+		if took >= 5*time.Second {
 			t.Errorf("%s: the follower has waited for the old leader", name)
 		}
-		if repair(); name != "kill" {
+		repair()
+		if name != "kill" {
 			// A leader that returns within seconds has only paused, and lengthens its timeouts. The next trial needs a cluster
 			// without that history.
 			lead.end(syscall.SIGKILL)
@@ -61,7 +63,8 @@ func TestFaultClusterWritesOutlastTheLeader(t *testing.T) {
 		f.allUp(time.Minute)
 		f.await("each write counts once", 10*time.Second, func() string {
 			var app cluster.App
-			if f.anyServer(http.MethodGet, "/v1/apps/counter", nil, &app); app.Formation["worker"] != sent {
+			f.anyServer(http.MethodGet, "/v1/apps/counter", nil, &app)
+			if app.Formation["worker"] != sent {
 				return fmt.Sprintf("%d writes have led to %v", sent, app.Formation)
 			}
 			return ""

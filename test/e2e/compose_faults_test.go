@@ -70,7 +70,8 @@ func TestFaultComposeProject(t *testing.T) {
 	f.must(dir, "plan", "--exit-code")
 	for _, app := range []string{"shop-web", "shop-worker", "shop-migrate", "shop-cache"} {
 		var releases []struct{ Version int }
-		if f.into(&releases, dir, "releases", "-a", app); len(releases) != 1 {
+		f.into(&releases, dir, "releases", "-a", app)
+		if len(releases) != 1 {
 			t.Errorf("%s has %d releases", app, len(releases))
 		}
 	}
@@ -115,7 +116,8 @@ func (f *fleet) applyWithKills(dir string, patience func(round int) time.Duratio
 		timer := time.AfterFunc(patience(round), func() { _ = cmd.Process.Kill() })
 		err := cmd.Wait()
 		f.t.Logf("run %d: %v\n%s", round, err, tail(out.String(), 6))
-		if timer.Stop(); err == nil {
+		timer.Stop()
+		if err == nil {
 			return round
 		} else if cmd.ProcessState.Exited() {
 			f.t.Fatalf("paas apply failed:\n%s", &out)

@@ -71,7 +71,8 @@ func (b cancelBed) cancelMigration() {
 		said, _, _ = b.paas(b.home, "logs", "--source", "build", "-p", "release", "-a", "client")
 		return strings.Contains(said, "blocked by session")
 	})
-	if b.t.Logf("RESULT %s", said); strings.Contains(said, "secret") || strings.Contains(said, "sleep(") {
+	b.t.Logf("RESULT %s", said)
+	if strings.Contains(said, "secret") || strings.Contains(said, "sleep(") {
 		b.t.Error("the log shows a statement")
 	}
 	b.must(b.home, "deployments", "cancel", "-a", "client")

@@ -120,7 +120,8 @@ func (h *host) cancelsLock(db string, holds, waits []string) {
 	var ended []func() error
 	for i, args := range [][]string{holds, waits} {
 		cmd := h.command(ctx, h.bin, args...)
-		if cmd.Dir, cmd.Env = h.home, h.env(); cmd.Start() != nil {
+		cmd.Dir, cmd.Env = h.home, h.env()
+		if cmd.Start() != nil {
 			h.t.Fatal("the console did not start")
 		}
 		ended = append(ended, cmd.Wait)

@@ -54,7 +54,8 @@ for id in $(docker ps -q); do docker diff "$id" | sort; done
 func (m *migration) quiet(args ...string) string {
 	m.t.Helper()
 	out, errs, code := m.paas(m.home, args...)
-	if m.t.Logf("paas %s\n%s%s", strings.Join(args, " "), errs, out); code != 0 || strings.Contains(out+errs, "s3cr3t") {
+	m.t.Logf("paas %s\n%s%s", strings.Join(args, " "), errs, out)
+	if code != 0 || strings.Contains(out+errs, "s3cr3t") {
 		m.t.Fatalf("exit %d, or a secret", code)
 	}
 	return out
@@ -77,7 +78,8 @@ func (m *migration) interrupt(text string, args ...string) {
 enough=$(($(sent) + 1000000))
 for i in $(seq 300); do [ "$(sent)" -lt $enough ] || break; sleep 0.01; done`)
 	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
-	if _ = cmd.Wait(); cmd.ProcessState.Exited() {
+	_ = cmd.Wait()
+	if cmd.ProcessState.Exited() {
 		m.t.Fatalf("paas has ended before %q:\n%s", text, &said)
 	}
 }

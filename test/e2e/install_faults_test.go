@@ -64,7 +64,8 @@ func (r *rental) overSSH(line string) []string {
 func (r *rental) refused(want string, args ...string) string {
 	r.t.Helper()
 	out, errs, code := r.paas(r.home, args...)
-	if r.t.Logf("paas %s: exit %d\n%s%s", args[0], code, errs, out); code == 0 || !strings.Contains(out+errs, want) {
+	r.t.Logf("paas %s: exit %d\n%s%s", args[0], code, errs, out)
+	if code == 0 || !strings.Contains(out+errs, want) {
 		r.t.Fatalf("want a failure with %q", want)
 	}
 	return out + errs

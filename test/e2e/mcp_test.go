@@ -29,7 +29,8 @@ func TestMCPClientRepairsADeployment(t *testing.T) {
 	}
 
 	out, problems, code := h.run(dir, "", "node", filepath.Join(client, "repair.js"), h.bin, configuration)
-	if t.Log(out); code != 0 || strings.Contains(out+problems, "marker-of") {
+	t.Log(out)
+	if code != 0 || strings.Contains(out+problems, "marker-of") {
 		t.Fatalf("the client exited with %d, or has seen a secret:\n%s", code, problems)
 	}
 	h.serves("https://shop.localhost/", "greeting=first")

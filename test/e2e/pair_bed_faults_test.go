@@ -171,7 +171,8 @@ func (b *pairBed) reportsLoss() {
 	b.prints(`"counted": true`, "services", "info", "db", "--json")
 	lost, _ := b.audit()
 	reported := int(b.pair().Failover.LostCommits)
-	if b.t.Logf("paas reports %d lost commits", reported); reported < lost || reported > lost+15+lost/20 {
+	b.t.Logf("paas reports %d lost commits", reported)
+	if reported < lost || reported > lost+15+lost/20 {
 		b.t.Errorf("paas reports %d lost commits, clients miss %d", reported, lost)
 	}
 }

@@ -204,7 +204,8 @@ func (b *pairBed) starved(t *testing.T) {
 		<-time.After(3 * time.Second)
 		thaw()
 		ran := time.Now()
-		if <-time.After(time.Second); time.Since(began) > 40*time.Second && len(b.acks(nil, ran.Add(-8*time.Second))) == 0 {
+		<-time.After(time.Second)
+		if time.Since(began) > 40*time.Second && len(b.acks(nil, ran.Add(-8*time.Second))) == 0 {
 			t.Errorf("no commit in two turns of the host, after %v", time.Since(began).Round(time.Second))
 		}
 	}

@@ -78,7 +78,8 @@ func TestTestStepPromotionAndBranchReview(t *testing.T) {
 		t.Errorf("production has %+v, staging %+v", production.Release, staging.Release)
 	}
 	token := func(app string) string { return strings.TrimSpace(h.must(dir, "config", "get", "TOKEN", "-a", app)) }
-	if h.serves("https://production.localhost/", "first stage=production key= "); len(token("production")) != 64 || token("production") == token("staging") {
+	h.serves("https://production.localhost/", "first stage=production key= ")
+	if len(token("production")) != 64 || token("production") == token("staging") {
 		t.Error("production did not get a secret of its own")
 	}
 	h.fails("paas promote staging production", "rebuild", "-a", "production")

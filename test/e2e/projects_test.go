@@ -22,7 +22,8 @@ func TestAProjectOfExistingAppsGetsAStagingEnvironment(t *testing.T) {
 	prints := func(want string, args ...string) {
 		t.Helper()
 		stdout, stderr, code := h.paas(dir, args...)
-		if t.Logf("paas %s\n%s%s", strings.Join(args, " "), stdout, stderr); code != 0 || !strings.Contains(stdout+stderr, want) {
+		t.Logf("paas %s\n%s%s", strings.Join(args, " "), stdout, stderr)
+		if code != 0 || !strings.Contains(stdout+stderr, want) {
 			t.Fatalf("exit code %d, want 0 and %q", code, want)
 		}
 	}

@@ -30,7 +30,8 @@ func TestFaultRehearsals(t *testing.T) {
 	var out string
 	b.latency("during a rehearsal", func() { out = b.deploy(0, "--rehearse") })
 	reported, direct := durationIn(t, out, `reads and writes for (\S+)`), durationIn(t, out, `migrated in (\d+ ms)`)
-	if t.Logf("RESULT lock: reported %v, measured by the migration %v", reported, direct); (reported - direct).Abs() > direct/5 {
+	t.Logf("RESULT lock: reported %v, measured by the migration %v", reported, direct)
+	if (reported - direct).Abs() > direct/5 {
 		t.Error("they differ by more than 20%")
 	}
 

@@ -50,7 +50,8 @@ func (b *rehearsalBed) change(migration, columns, settings string) {
 func (b *rehearsalBed) deploy(wantCode int, flags ...string) string {
 	b.t.Helper()
 	out, errs, code := b.paas(b.dir, append([]string{"deploy", "-a", "shop"}, flags...)...)
-	if b.t.Logf("paas deploy %v\n%s%s", flags, errs, out); code != wantCode {
+	b.t.Logf("paas deploy %v\n%s%s", flags, errs, out)
+	if code != wantCode {
 		b.t.Fatalf("exit %d, want %d", code, wantCode)
 	}
 	b.awaitRemoval()

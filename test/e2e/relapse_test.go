@@ -38,7 +38,8 @@ func TestReleaseThatCrashesLaterIsRolledBack(t *testing.T) {
 				Current int `json:"current"`
 				Healthy int `json:"healthy"`
 			}
-			if h.into(&app, dir, "status"); app.Current != 1 || app.Healthy != 1 {
+			h.into(&app, dir, "status")
+			if app.Current != 1 || app.Healthy != 1 {
 				return fmt.Sprintf("%+v", app)
 			}
 			return ""

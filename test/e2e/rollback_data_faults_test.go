@@ -98,7 +98,8 @@ func TestFaultRollbackWithStandby(t *testing.T) {
 	}
 	for i, want := range []string{"older", "newer", "older"} {
 		f.must(f.home, "rollback", cluster.ReleaseVersion(i+1).String(), "--with-data", "--confirm", "shop", "-a", "shop")
-		if f.awaitInSync("db"); i == 2 {
+		f.awaitInSync("db")
+		if i == 2 {
 			f.must(f.home, "databases", "fail-over", "db")
 		}
 		if got := f.sql("db", "select name from marks"); got != want {

@@ -66,7 +66,8 @@ func (k markedKind) rollBackAndRecover(t *testing.T) {
 		f.prints("[first]", "exec", "-a", "shop-web", "web", "--", "sh", "-c", `echo "[$(ls /data)]"`)
 	}
 	migrate("first")
-	if query(k.create); k.standbys > 0 {
+	query(k.create)
+	if k.standbys > 0 {
 		f.must(dir, "databases", "standby", "shop-db", "on")
 		f.awaitInSync("shop-db")
 	}
@@ -75,7 +76,8 @@ func (k markedKind) rollBackAndRecover(t *testing.T) {
 	migrate("abandoned")
 	query(fmt.Sprintf(k.add, "abandoned"))
 	t.Log(f.told("rollback", "--with-data", "--confirm", "shop-web", "-a", "shop-web"))
-	if want("first"); k.standbys > 0 {
+	want("first")
+	if k.standbys > 0 {
 		f.awaitInSync("shop-db")
 		f.must(dir, "databases", "fail-over", "shop-db")
 	}

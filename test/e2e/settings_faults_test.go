@@ -122,7 +122,8 @@ func TestFaultCertificatesOutlastLeaders(t *testing.T) {
 	first.flags = nil
 	for led, round := map[*member]bool{}, 0; len(led) < 3; round++ {
 		leader := f.leader()
-		if led[leader] = true; round == 30 {
+		led[leader] = true
+		if round == 30 {
 			t.Fatalf("only %d servers have led", len(led))
 		}
 		contains(t, "under "+leader.name, f.must(f.home, "settings"), directory)

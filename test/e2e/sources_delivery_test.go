@@ -63,7 +63,8 @@ func (d *delivery) refusesBadSources() {
 		}
 	}
 	_, errs, _ := d.paas(d.home, "source", "-a", "wrong")
-	if contains(d.t, "paas source", errs, "has no Git source"); len(d.shop.Hooks())+len(open.Hooks()) != 0 {
+	contains(d.t, "paas source", errs, "has no Git source")
+	if len(d.shop.Hooks())+len(open.Hooks()) != 0 {
 		d.t.Error("a refused source left a webhook")
 	}
 }

@@ -110,7 +110,8 @@ func (u templateUse) run(h *host, template templates.Template) {
 	}()
 	stop := u.watchSetup(h, "http://"+name+"-web.localhost")
 	out, err := apply.CombinedOutput()
-	if stop(); err != nil {
+	stop()
+	if err != nil {
 		h.t.Fatalf("paas apply: %v\n%s", err, out)
 	}
 	h.must(h.home, "plan", "--template", name, "--exit-code")

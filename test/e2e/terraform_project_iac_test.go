@@ -56,7 +56,8 @@ func TestTerraformManagesAProject(t *testing.T) {
 	s.tofu(0, "import", "paas_app.web", "web")
 	s.tofu(0, "import", "paas_project.shop", "shop")
 	s.tofu(0, "import", "paas_project_variables.shop", "shop")
-	if s.edit(); s.app("web").Latest != before {
+	s.edit()
+	if s.app("web").Latest != before {
 		t.Error("an import of equal values has made a release")
 	}
 

@@ -87,7 +87,8 @@ func TestAPatchPolicyUpdatesAfterABackupAndRollsBackACrash(t *testing.T) {
 		got = append(got, fmt.Sprint(r.Version, " ", r.Prebuilt, " ", r.State))
 	}
 	want := []string{"v1 " + first + " succeeded", "v2 " + crashing + " failed", "v3 " + good + " succeeded"}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		t.Errorf("the releases are %q, want %q", got, want)
 	}
 	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/notes-web/settings"))

@@ -63,7 +63,8 @@ func (w writer) lostNothing(service string) {
 	rows := strings.Fields(w.sql(service, "select run, client, n from acks"))
 	slices.Sort(rows)
 	lost := slices.DeleteFunc(slices.Clone(acked), func(ack string) bool { _, found := slices.BinarySearch(rows, ack); return found })
-	if w.t.Logf("%d of %d acknowledged commits are lost", len(lost), len(acked)); len(lost) > 0 || len(acked) == 0 {
+	w.t.Logf("%d of %d acknowledged commits are lost", len(lost), len(acked))
+	if len(lost) > 0 || len(acked) == 0 {
 		w.t.Errorf("lost: %.200s", strings.Join(lost, " "))
 	}
 }

@@ -62,7 +62,8 @@ func TestAlertmanagerGetsAlertsAgainAfterARestart(t *testing.T) {
 		return a.Notified["prom"] == cluster.NotifyFiring
 	})
 	stop()
-	if run(); !has(0) {
+	run()
+	if !has(0) {
 		t.Fatalf("Alertmanager has kept %+v", active)
 	}
 	notifyUntil("the alert is back after a minute", time.Minute, 1)

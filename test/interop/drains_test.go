@@ -54,7 +54,8 @@ func TestRsyslogFilesAllPartsOfALongLineUnderItsApp(t *testing.T) {
 	joined := ""
 	for message := range strings.Lines(readFile(out)) {
 		text, ok := strings.CutPrefix(strings.TrimSuffix(message, "\n"), `h1 blog web.1 err [paas@32473 level="error"] `)
-		if joined += text; !ok {
+		joined += text
+		if !ok {
 			t.Errorf("rsyslog filed %.100q", message)
 		}
 	}

@@ -51,13 +51,15 @@ func (root *hyperSchema) check(s *hyperSchema, value any) error {
 	kinds := []any{"null"}
 	switch v := value.(type) {
 	case string:
-		if kinds[0] = "string"; !regexp.MustCompile(s.Pattern).MatchString(v) || s.Enum != nil && !slices.Contains(s.Enum, value) {
+		kinds[0] = "string"
+		if !regexp.MustCompile(s.Pattern).MatchString(v) || s.Enum != nil && !slices.Contains(s.Enum, value) {
 			return fmt.Errorf("%q is not allowed", v)
 		}
 	case bool:
 		kinds[0] = "boolean"
 	case float64:
-		if kinds[0] = "number"; v == float64(int(v)) {
+		kinds[0] = "number"
+		if v == float64(int(v)) {
 			kinds = append(kinds, "integer")
 		}
 	case []any:

@@ -58,7 +58,8 @@ func start(t *testing.T, cmd *exec.Cmd, address string) (stop func()) {
 	}
 	t.Cleanup(func() {
 		stop()
-		if _ = log.Close(); t.Failed() {
+		_ = log.Close()
+		if t.Failed() {
 			t.Logf("%s wrote:\n%s", filepath.Base(cmd.Path), readFile(log.Name()))
 		}
 	})

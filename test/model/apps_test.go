@@ -227,7 +227,8 @@ func (m *model) cancelTask(app cluster.AppName, n int) error {
 
 // askDeployment allows new code. Unless a Compose file defines the app, that code also brings its own allowlist or none.
 func (m *model) askDeployment(app cluster.AppName) {
-	if m.ask(app, "image"); m.current(app).Declaration == nil {
+	m.ask(app, "image")
+	if m.current(app).Declaration == nil {
 		m.ask(app, toOpen)
 	}
 }

@@ -32,7 +32,8 @@ func (m *model) replaceBucket(_ cluster.AppName, n int) error {
 	if err := m.fillBucket(); err != nil {
 		return err
 	}
-	if servertest.PassTime(servertest.BucketDelay); len(m.state().BackupSettings().Former) == 0 {
+	servertest.PassTime(servertest.BucketDelay)
+	if len(m.state().BackupSettings().Former) == 0 {
 		old.Lock()
 		clear(old.Objects)
 		old.Unlock()

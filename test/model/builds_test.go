@@ -33,7 +33,8 @@ func (m *model) deployAcrossLeaders(app cluster.AppName, n int) error {
 	time.AfterFunc(5*time.Second, func() { stepped <- old.StepDown() })
 	files := map[string]string{"Procfile": fmt.Sprintln("web: ok", m.next()), "build": "slow"}
 	err := cmp.Or(m.build(app, api.DeploySource{Archive: servertest.SourceArchive(m.t, files)}), <-stepped)
-	if servertest.PassTime(5 * servertest.SteadyLead); cluster.HasCode(err, "build_interrupted") && m.refusesDeployment(app) {
+	servertest.PassTime(5 * servertest.SteadyLead)
+	if cluster.HasCode(err, "build_interrupted") && m.refusesDeployment(app) {
 		return cluster.Conflict("refused", "%s", err)
 	} else if err != nil {
 		return err
@@ -42,7 +43,8 @@ func (m *model) deployAcrossLeaders(app cluster.AppName, n int) error {
 	builds := slices.Collect(st.Builds(app))
 	last := builds[len(builds)-1]
 	i := slices.IndexFunc(m.servers, func(h *servertest.Host) bool { return h.Server.Self == last.Builders[0].Node })
-	if started[i]++; !slices.Equal(started, now) || last.Resumes != 1 || !last.Settled() || st.LookupApp(app).Current != before.Latest+1 {
+	started[i]++
+	if !slices.Equal(started, now) || last.Resumes != 1 || !last.Settled() || st.LookupApp(app).Current != before.Latest+1 {
 		return fmt.Errorf("build %+v led from %s to %s; the servers have started %v builds, want %v", last, before.Latest,
 			st.LookupApp(app).Current, now, started)
 	}

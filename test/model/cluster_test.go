@@ -40,7 +40,8 @@ func (m *model) interrupt(entries int, begin func() error, finished func() bool)
 		m.title += fmt.Sprintf(" (leader change after %d entries)", entries)
 	}
 	for range 3000 {
-		if servertest.PassTime(200 * time.Millisecond); finished() {
+		servertest.PassTime(200 * time.Millisecond)
+		if finished() {
 			if m.interruptedMigrations() > interrupted {
 				m.programs.With(func() { m.programs.Failed = true })
 			}

@@ -71,7 +71,8 @@ func (m *model) observeConnections() error {
 			used := map[string]cluster.AppName{}
 			for _, c := range connectionsOf(replica) {
 				db, err := m.logIn(replica, c)
-				if used[c.variable] = db; db == "" && m.warnsOf(app.Name, c.variable) { // an unlink keeps the variables of users
+				used[c.variable] = db
+				if db == "" && m.warnsOf(app.Name, c.variable) { // an unlink keeps the variables of users
 					continue
 				}
 				other := meanings[c.host+c.password]

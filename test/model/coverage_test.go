@@ -30,7 +30,8 @@ func (c *modelCoverage) add(story modelStory) {
 	earlier := map[modelPlace][]string{}
 	for _, r := range story {
 		name, place := r.step.operation, r.step.place
-		if c.tried[name]++; r.refusal != nil {
+		c.tried[name]++
+		if r.refusal != nil {
 			continue
 		}
 		c.succeeded[name]++

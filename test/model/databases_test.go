@@ -135,7 +135,8 @@ func (m *model) copyURL(app cluster.AppName, _ int) error {
 		return err
 	}
 	shown, err := m.leader().Client.ServiceURL(m.ctx(), db)
-	if m.checked = m.state(); err != nil {
+	m.checked = m.state()
+	if err != nil {
 		return err
 	}
 	return m.set(app, "DIRECT_URL", shown.URL)

@@ -18,7 +18,8 @@ func TestADataRollbackSurvivesALeaderChangeBetweenItsSteps(t *testing.T) {
 			m := newMigrated(t, threeServers, "ok")
 			m.takeStarted()
 			undo, err := m.swapData("blog", api.DataRollback{}, entries)
-			if m.must(err, m.wantContent("db", m.good)); entries == 0 {
+			m.must(err, m.wantContent("db", m.good))
+			if entries == 0 {
 				last = m.entries
 			}
 			if slices.ContainsFunc(m.takeStarted(), func(a mesh.Assignment) bool { return a.App == "blog" && a.Release != 4 }) {

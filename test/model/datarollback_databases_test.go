@@ -110,7 +110,8 @@ func TestADataRollbackThatCannotRestoreStopsNothing(t *testing.T) {
 		disk := m.disk()
 		disk.With(func() { disk.Full = true })
 		m.takeStarted()
-		if m.wantFailure(m.begin(), "the disk is full"); len(m.takeStarted()) > 0 {
+		m.wantFailure(m.begin(), "the disk is full")
+		if len(m.takeStarted()) > 0 {
 			t.Error("replicas were restarted")
 		}
 	})
@@ -132,12 +133,14 @@ func TestChangesWaitForADataRollbackUntilItIsCancelled(t *testing.T) {
 		disk.With(func() { disk.Hang = true })
 		id := m.begin()
 		next := h.StartTask(h.Client, api.TaskStep{App: "blog", Image: &api.DeployImage{Image: "blog:2"}})
-		if servertest.PassTime(10 * time.Second); m.state().LookupApp("blog").Latest != 3 {
+		servertest.PassTime(10 * time.Second)
+		if m.state().LookupApp("blog").Latest != 3 {
 			t.Error("the deployment has not waited")
 		}
 		h.WantTask(id, cluster.TaskCancelled)
 		h.WantTask(next, cluster.TaskSucceeded)
-		if m.must(m.settle(), m.wantContent("db", m.bad)); len(slices.Collect(m.state().VolumesOf("db"))) != 1 {
+		m.must(m.settle(), m.wantContent("db", m.bad))
+		if len(slices.Collect(m.state().VolumesOf("db"))) != 1 {
 			t.Error("the restored volume is left")
 		}
 	})
@@ -248,7 +251,8 @@ func TestADataRollbackLosesNoUnconfirmedMigrationOfAnotherApp(t *testing.T) {
 			t.Fatalf("the release command has not waited: %+v", x)
 		}
 		m.leader().WantTask(id, cluster.TaskCancelled)
-		if servertest.PassTime(20 * time.Second); m.state().ActiveDeployment("staging").CommandAt.IsZero() {
+		servertest.PassTime(20 * time.Second)
+		if m.state().ActiveDeployment("staging").CommandAt.IsZero() {
 			t.Error("the release command still waits")
 		}
 		m.wantError(servertest.ErrorOf(m.swapData("blog", api.DataRollback{}, 0)), "is running its release command")
@@ -275,7 +279,8 @@ func TestADataRollbackStopsOneOffCommands(t *testing.T) {
 func (m migrated) wantWarning(in api.DataRollback, text string) {
 	m.t.Helper()
 	p, _, err := m.confirmData("blog", in)
-	if m.must(err); !strings.Contains(fmt.Sprint(p.Warnings), text) {
+	m.must(err)
+	if !strings.Contains(fmt.Sprint(p.Warnings), text) {
 		m.t.Errorf("got %q, want %q", p.Warnings, text)
 	}
 }
@@ -319,7 +324,8 @@ func TestADataRollbackLeavesADatabaseThatWasNotUsedYet(t *testing.T) {
 		_, _, err := m.migrate("blog", "shop-db", "ok")
 		m.must(err, servertest.ErrorOf(m.client().Link(m.ctx(), "blog", api.CreateLink{To: "db", Variable: "LATER_URL"})), m.settle())
 		p, _, err := m.confirmData("blog", api.DataRollback{})
-		if m.must(err); !strings.Contains(fmt.Sprint(p.Data.Lines()), "db stays, because v4 did not use it yet") {
+		m.must(err)
+		if !strings.Contains(fmt.Sprint(p.Data.Lines()), "db stays, because v4 did not use it yet") {
 			t.Error(p.Data.Lines())
 		}
 	})

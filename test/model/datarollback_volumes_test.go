@@ -101,7 +101,8 @@ func TestADataRollbackSwapsAllVolumesOfAnUpdateAcrossLeaderChanges(t *testing.T)
 		for entries, last := 0, 0; entries <= last; entries += 8 {
 			older, newer := m.updateTo(2 + entries)
 			undo := m.swap(api.DataRollback{}, entries)
-			if m.want(older, newer, "pages"); entries == 0 {
+			m.want(older, newer, "pages")
+			if entries == 0 {
 				last = m.entries
 			}
 			m.swap(undo, entries/2)
@@ -161,7 +162,8 @@ func TestADataRollbackNeverTakesAStaleBackupOfAVolume(t *testing.T) {
 		m.must(err)
 		m.applyWeb(`image: "web:8", depends_on: [db], x-paas: {release: [ok]}`)
 		p, _, err := m.confirmData("shop-web", api.DataRollback{})
-		if m.must(err); !strings.Contains(fmt.Sprint(p.Data.Lines()), "volume data stays, because no backup") {
+		m.must(err)
+		if !strings.Contains(fmt.Sprint(p.Data.Lines()), "volume data stays, because no backup") {
 			t.Error(p.Data.Lines())
 		}
 		m.swap(api.DataRollback{}, 0)

@@ -81,7 +81,8 @@ func (m *model) backUpForClone(in api.CloneProject) (map[string]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		if backedUp[serviceOf(app)] = good; app.Service != nil { // a restore first brings its backup up to date
+		backedUp[serviceOf(app)] = good
+		if app.Service != nil { // a restore first brings its backup up to date
 			backedUp[serviceOf(app)] = m.diskOf(v).Read(v.ID)
 		}
 	}

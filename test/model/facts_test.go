@@ -206,7 +206,8 @@ func (m *model) observeMounts(view *appView, replica mesh.Assignment) error {
 		if v.Process != replica.Type {
 			continue
 		}
-		if shown[v.Path] = v.ID; st.Temporary(st.LookupApp(view.app.Name)) {
+		shown[v.Path] = v.ID
+		if st.Temporary(st.LookupApp(view.app.Name)) {
 			continue
 		}
 		m.facts[label+" volume at "+v.Path] = string(v.ID)

@@ -28,10 +28,12 @@ func TestModel(t *testing.T) {
 				steps = parseSteps(text)
 			}
 			story, failure := runModel(t, size, steps)
-			if coverage.add(story); failure == nil {
+			coverage.add(story)
+			if failure == nil {
 				return
 			}
-			if steps = steps[:len(story)]; last == 0 {
+			steps = steps[:len(story)]
+			if last == 0 {
 				steps = shrink(steps, func(fewer []modelStep) bool {
 					shorter, err := runModel(t, size, fewer)
 					if err != nil {
@@ -67,7 +69,8 @@ type modelStory []stepResult
 
 func (story modelStory) String() (text string) {
 	for _, r := range story {
-		if text += fmt.Sprintf("\n  %s%s", r.step, r.details); r.refusal != nil {
+		text += fmt.Sprintf("\n  %s%s", r.step, r.details)
+		if r.refusal != nil {
 			text += " → " + r.refusal.Error()
 		}
 	}
@@ -131,7 +134,8 @@ func (m *model) prepare(change func() error) error {
 	m.user, m.actor = nil, nil
 	m.programs.With(func() { failing, m.programs.Failing = m.programs.Failing, false })
 	err := change()
-	if m.user = user; user != nil {
+	m.user = user
+	if user != nil {
 		m.letLeaderFinish()
 	}
 	m.checkpoint()

@@ -75,7 +75,8 @@ func (m *model) moveToOtherDisk(app cluster.AppName, n int) error {
 		return err
 	}
 	in := api.CopyVolume{Action: api.CopyMove, Name: cluster.VolumeName(fmt.Sprint("moved-", m.next())), Disk: "/mnt/big"}
-	if m.diskOf(v).Offer(in.Disk); v.Location.Disk != "" {
+	m.diskOf(v).Offer(in.Disk)
+	if v.Location.Disk != "" {
 		in.Disk = cluster.DefaultDisk
 	}
 	servertest.PassTime(5 * time.Second)
@@ -104,7 +105,8 @@ func (m *model) useAnOffer(app cluster.AppName, n int) error {
 		return err
 	}
 	in := api.CreateVolume{Name: cluster.VolumeName(fmt.Sprint("offered-", m.next())), Node: string(v.Node)}
-	if in.Location.Disk = "/mnt/big"; n%2 == 1 {
+	in.Location.Disk = "/mnt/big"
+	if n%2 == 1 {
 		in.Location = cluster.VolumeLocation{Directory: "/mnt/big/" + string(in.Name)}
 	}
 	m.diskOf(v).Offer("/mnt/big")

@@ -85,7 +85,8 @@ func (m *model) compareWithPlan(plan *api.ProjectPlan, apply func() error) error
 func withOrWithoutDowntime(check func(*api.Preview) error) func(*api.Preview) error {
 	return func(p *api.Preview) error {
 		down := *p
-		if down.Downtime = "possible"; check(&down) == nil {
+		down.Downtime = "possible"
+		if check(&down) == nil {
 			return nil
 		}
 		return check(p)

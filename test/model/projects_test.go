@@ -48,7 +48,8 @@ func (m *model) protect(cluster.AppName, int) error {
 	name := m.step.place.project()
 	p := m.project(name)
 	_, err := m.client().UpdateProject(m.ctx(), name, api.UpdateProject{Protected: new(!p.protected)})
-	if m.frozen = true; err == nil {
+	m.frozen = true
+	if err == nil {
 		p.protected = !p.protected
 	}
 	return err
@@ -273,7 +274,8 @@ func (m *model) observeProjects(before map[string]string) error {
 		m.recordHome(app)
 		for _, l := range app.Links {
 			if key := label + " link to " + m.label(l.To); m.environmentOf(app) != m.environmentOf(st.LookupApp(l.To)) {
-				if m.recordOptional(key, "crosses"); before[key] == "" && !m.allows(app.Name, toCross) && !m.allows(app.Name, toExtend) {
+				m.recordOptional(key, "crosses")
+				if before[key] == "" && !m.allows(app.Name, toCross) && !m.allows(app.Name, toExtend) {
 					errs = append(errs, fmt.Errorf("%s was linked to %s, in another environment", app.Name, l.To))
 				}
 			}
@@ -300,7 +302,8 @@ func (m *model) observeProjects(before map[string]string) error {
 // recordHome records the project of an app and of its volumes, and the roles that users have in the app through it.
 func (m *model) recordHome(app *cluster.App) {
 	label := m.label(app.Name)
-	if m.homes[label] = nil; app.Project != nil {
+	m.homes[label] = nil
+	if app.Project != nil {
 		m.homes[label] = m.project(app.Project.Name)
 	}
 	for v := range m.state().VolumesOf(app.Name) {

@@ -213,7 +213,8 @@ func (m *model) testRestore(cluster.AppName, int) error {
 			err = servertest.ErrorOf(h.Client.BackUp(m.ctx(), v.App, v.Name, api.BackUp{Action: api.BackUpNow}, nil))
 		}
 	}
-	if servertest.PassTime(servertest.BucketDelay); err != nil {
+	servertest.PassTime(servertest.BucketDelay)
+	if err != nil {
 		return fmt.Errorf("back up the test: %v", err)
 	}
 	if !maps.EqualFunc(before, m.bucketObjects(), slices.Equal) {

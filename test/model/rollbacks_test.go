@@ -23,7 +23,8 @@ func decline([]api.DataMove) bool { return false }
 // confirm allows exactly the moves of a preview.
 func (m *model) confirm(moves []api.DataMove) bool {
 	for _, move := range moves {
-		if m.askData(move.App, move.At); !strings.HasPrefix(move.At, "/") {
+		m.askData(move.App, move.At)
+		if !strings.HasPrefix(move.At, "/") {
 			m.ask(move.App, toCross)
 		}
 	}
@@ -83,7 +84,8 @@ func (m *model) rollBackWith(app cluster.AppName, in api.Rollback, answer consen
 // askRollback allows the code and the variables of another release. The present image counts as rejected once it is replaced,
 // unless the rollback undoes another or repeats a failed release.
 func (m *model) askRollback(app cluster.AppName, in api.Rollback) {
-	if m.ask(app, "image", toRegress); !in.KeepConfig {
+	m.ask(app, "image", toRegress)
+	if !in.KeepConfig {
 		m.ask(app, "variable", "shared variable")
 		m.askMissingGroups(app)
 	}

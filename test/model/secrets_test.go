@@ -20,7 +20,8 @@ import (
 func (m *model) claimProject(_ cluster.AppName, n int) error {
 	root := m.step.place.root()
 	app, err := m.populate(placesAround(root)[4])
-	if m.frozen = true; err != nil {
+	m.frozen = true
+	if err != nil {
 		return err
 	}
 	file := m.leader().Translate(fmt.Sprintf("name: %s\nservices: {tool: {x-paas: {app: %s, code: push}, environment: {P: $SERVICE_PASSWORD_KEY}}}",

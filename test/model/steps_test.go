@@ -113,7 +113,8 @@ func randomSteps(seed uint64) []modelStep {
 			s.user = servertest.Pick([]string{"agent", "team", servertest.Pick(modelUsers(), r.Int()).title, servertest.Pick(modelUsers(), r.Int()).title}, r.Int())
 		}
 		s.failing = op.is(migrates) && r.IntN(4) == 0
-		if steps = append(steps, s); s.failing && r.IntN(3) > 0 { // the user repairs the data, and tries again
+		steps = append(steps, s)
+		if s.failing && r.IntN(3) > 0 { // the user repairs the data, and tries again
 			s.failing, s.edits = false, nil
 			steps = append(steps, s)
 		}

@@ -27,7 +27,8 @@ func withUpdates(t *testing.T, test func(m *model, registry *servertest.StubRegi
 		}
 		servertest.PassTime(time.Minute)
 		registry := m.leader().Registry
-		if registry.With(func() { t.Log(registry.Requests, "requests without a policy") }); registry.Requests != 0 {
+		registry.With(func() { t.Log(registry.Requests, "requests without a policy") })
+		if registry.Requests != 0 {
 			t.Fail()
 		}
 		must(m.applyWithUpdates(0, 0))

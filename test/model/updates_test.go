@@ -107,7 +107,8 @@ func (m *model) patch(app cluster.AppName, n int, trigger updateTrigger) error {
 		kind = goodPatch
 	}
 	var declared []string
-	if m.programs.With(func() { declared = m.programs.Volumes[before.Image] }); kind == patchWithOtherVolume && declared == nil {
+	m.programs.With(func() { declared = m.programs.Volumes[before.Image] })
+	if kind == patchWithOtherVolume && declared == nil {
 		if err := m.prepare(func() error { return m.openWindow(app, goodPatch) }); err != nil {
 			return err
 		}
@@ -127,7 +128,8 @@ func (m *model) update(app cluster.AppName, kind, n int, trigger updateTrigger) 
 	if m.hasUnsavedFiles(app) {
 		kind = patchOverUnsavedFiles
 	}
-	switch m.ask(app, "updates"); kind {
+	m.ask(app, "updates")
+	switch kind {
 	case goodPatch:
 		m.ask(app, "image")
 	case crashingPatch:
@@ -218,7 +220,8 @@ func (m *model) awaitUpdate(app cluster.AppName, begun func(cluster.ImageUpdates
 		servertest.PassTime(5 * servertest.SteadyLead)
 	}
 	for m.state().LookupApp(app).OwnUpdates().Last.Active() {
-		if servertest.PassTime(time.Second); ctx.Err() != nil {
+		servertest.PassTime(time.Second)
+		if ctx.Err() != nil {
 			return errors.New("the update does not end")
 		}
 	}

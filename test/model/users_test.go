@@ -153,7 +153,8 @@ func changedParts(was, now *cluster.State) (names []string) {
 		names = append(names, "tasks")
 	}
 	settings := *now.Settings()
-	if settings.BackedUpAt = was.Settings().BackedUpAt; !reflect.DeepEqual(was.Settings(), &settings) {
+	settings.BackedUpAt = was.Settings().BackedUpAt
+	if !reflect.DeepEqual(was.Settings(), &settings) {
 		names = append(names, "settings")
 	}
 	for e := range now.EventsSince(was.Index()) {

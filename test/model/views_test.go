@@ -53,7 +53,8 @@ func (m *model) refreshViews() error {
 			view.volumes, errs[2] = c.Volumes(m.ctx(), name)
 			view.traffic, errs[3] = c.Traffic(m.ctx(), name)
 		}
-		if m.views[key] = view; cmp.Or(errs[:]...) != nil {
+		m.views[key] = view
+		if cmp.Or(errs[:]...) != nil {
 			return fmt.Errorf("read %s: %v", name, errs)
 		}
 	}

@@ -43,7 +43,8 @@ func TestLostWritesAreAnnouncedAfterADiskSnapshotButNotAfterAnOutage(t *testing.
 			disk.With(func() {
 				disk.Held[m.state().RefOf(v).Find(disk.Held)].Unseen = cluster.UnseenPeriod{From: from.Unix(), To: time.Now().Unix()}
 			})
-			if servertest.PassTime(2 * time.Minute); m.announcesLostWrites(v) != from.Equal(snapshot) {
+			servertest.PassTime(2 * time.Minute)
+			if m.announcesLostWrites(v) != from.Equal(snapshot) {
 				t.Errorf("for a disk that was last seen %s ago, the alert fires: %t", time.Since(from), m.announcesLostWrites(v))
 			}
 		}

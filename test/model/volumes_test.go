@@ -100,7 +100,8 @@ func (m *model) retryRestore(app cluster.AppName, _ int) error {
 	for _, full := range []bool{true, false} {
 		disk.With(func() { disk.Full = full })
 		_, err := m.client().CopyVolume(m.ctx(), app, v.Name, api.CopyVolume{Action: api.CopyRestore, InPlace: true}, nil)
-		if disk.With(func() { disk.Full = false }); full && isRefusal(err) && !strings.Contains(err.Error(), "full") {
+		disk.With(func() { disk.Full = false })
+		if full && isRefusal(err) && !strings.Contains(err.Error(), "full") {
 			return err
 		} else if (err != nil) != full {
 			return fmt.Errorf("the disk is full: %t; the restore returns %v", full, err)
@@ -192,7 +193,8 @@ func (m *model) download(app cluster.AppName, n int) error {
 		leftover := home != nil && m.homes[string(v.ID)] == home && m.label(v.App) == ""
 		return !v.Written || v.Destroyed || m.isLost(v) || v.App != app && !leftover
 	}), n)
-	if m.frozen = true; v == nil {
+	m.frozen = true
+	if v == nil {
 		return cluster.NotFound("volume", "%s has no volume", app)
 	}
 	err := m.client().DownloadVolume(m.ctx(), v.App, v.Name, io.Discard)

@@ -75,7 +75,8 @@ func (s *server) lead() {
 		select {
 		case leading := <-s.Store.LeaderChanges():
 			end()
-			if end = func() {}; leading {
+			end = func() {}
+			if leading {
 				end = s.beginTerm()
 			}
 		case <-s.process.ctx.Done():

@@ -24,7 +24,8 @@ func (s *simulation) checkWhatIf() {
 	lost := map[*host]bool{}
 	for range pick(s, []int{1, 1, 2}) { // two losses can take the quorum
 		h := pick(s, s.hosts)
-		if lost[h] = true; s.random.IntN(2) == 0 {
+		lost[h] = true
+		if s.random.IntN(2) == 0 {
 			q.Lose = append(q.Lose, "node="+h.node.Name)
 			continue
 		}

@@ -148,7 +148,8 @@ func previewConfig(ctx context.Context, v *web.Visit, app cluster.AppName, in ap
 	if err != nil {
 		return 0, err
 	}
-	if c.ShowPreview(preview); preview.Release != 0 {
+	c.ShowPreview(preview)
+	if preview.Release != 0 {
 		c.Button = "Apply and deploy"
 	}
 	return len(slices.DeleteFunc(preview.Changes, func(c api.PlanChange) bool { return c.Subject != "env" })), nil

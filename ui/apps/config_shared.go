@@ -39,7 +39,8 @@ func previewShared(ctx context.Context, v *web.Visit, p *api.ProjectInfo, in api
 			apps = append(apps, string(a.Name))
 		}
 	}
-	if c.Changes = []web.Changes{list}; apps != nil {
+	c.Changes = []web.Changes{list}
+	if apps != nil {
 		c.Button = "Apply and deploy"
 		c.Text = []string{"The apps get the change one after another: " + strings.Join(apps, ", ") +
 			". If one fails, it rolls back, and the later ones keep their old values."}

@@ -15,7 +15,8 @@ func downloadBackup(ctx context.Context, v *web.Visit, file *web.Attachment) err
 	if !in.To.IsZero() {
 		when = in.To.UTC().Format("20060102T150405Z")
 	}
-	if file.Name = fmt.Sprintf("%s-%s-%s.tar", v.AppName(), volumeInPath(v), when); f.Checked("database") {
+	file.Name = fmt.Sprintf("%s-%s-%s.tar", v.AppName(), volumeInPath(v), when)
+	if f.Checked("database") {
 		file.Name = fmt.Sprintf("%s-%s.dump", v.AppName(), when)
 	}
 	if err := f.Err(); err != nil {

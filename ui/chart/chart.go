@@ -152,7 +152,8 @@ func Of(m Metric, all []api.Series, t Axis) Chart {
 	top := roundUp(max(highest, m.Target)*factor) / factor
 	y := func(v float64) string { return Coordinate(chartBottom - v/top*(chartBottom-chartTop)) }
 	line, area := pathOf(values, top, 1000, 100)
-	if c.Line = line; m.Class == "area" {
+	c.Line = line
+	if m.Class == "area" {
 		c.Area = area
 	}
 	c.Summary = fmt.Sprintf("%s: maximum %s, now %s", m.Title, withUnit(highest, m.Unit), cmp.Or(c.Now, "nothing"))

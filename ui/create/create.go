@@ -116,7 +116,8 @@ func nameOf(from string) string {
 // developers may not delete apps.
 func (n newApp) create(ctx context.Context, v *web.Visit) (created bool, err error) {
 	_, err = v.API.CreateApp(ctx, api.CreateApp{Name: n.name, Project: v.ProjectName()})
-	if created = err == nil; cluster.KindOf(err) == cluster.KindConflict {
+	created = err == nil
+	if cluster.KindOf(err) == cluster.KindConflict {
 		if a, other := v.API.App(ctx, n.name); other == nil && a.CreatedBy == v.Actor.Name && a.Latest == 0 &&
 			(a.Source == nil || a.Source.Paused) && a.Service == nil && a.Summary().Project == v.ProjectName() &&
 			(a.Project == nil || a.Project.Adopted) && !health.Building(a) {
@@ -144,7 +145,8 @@ func (n newApp) deploy(ctx context.Context, v *web.Visit, step api.TaskStep, pre
 	if err == nil {
 		steps, err = n.databaseSteps(ctx, v)
 	}
-	if step.App = n.name; err == nil {
+	step.App = n.name
+	if err == nil {
 		to, err = v.StartTask(ctx, notes, append(steps, step)...)
 	}
 	if refused := err != nil && cluster.KindOf(err) != cluster.KindUnavailable; refused && created && !n.keep && v.May("destroy-app", n.name) {

@@ -55,7 +55,8 @@ func resultOf(r *api.QueryResult, offset int) *result {
 	for _, values := range r.Rows {
 		cells := make([]cell, len(values))
 		for i, value := range values {
-			if cells[i].Null = value == nil; value != nil {
+			cells[i].Null = value == nil
+			if value != nil {
 				cells[i].Text = format.Truncate(*value, valueShown)
 			}
 		}
@@ -138,7 +139,8 @@ func showRows(ctx context.Context, v *web.Visit) (*web.View, error) {
 func downloadCSV(ctx context.Context, v *web.Visit, file *web.Attachment) error {
 	in, err := readPage(v)
 	var r *api.QueryResult
-	if in.Offset, in.Limit = 0, api.MaxQueryRows; err == nil && in.Table != "" {
+	in.Offset, in.Limit = 0, api.MaxQueryRows
+	if err == nil && in.Table != "" {
 		r, err = v.API.ReadRows(ctx, v.AppName(), in)
 	} else if err == nil {
 		r, err = v.API.QueryDatabase(ctx, v.AppName(), readQuery(v, api.MaxQueryRows))
@@ -146,7 +148,8 @@ func downloadCSV(ctx context.Context, v *web.Visit, file *web.Attachment) error 
 	if err != nil {
 		return err
 	}
-	if file.Name = string(v.AppName()) + "-" + cluster.Slug(cmp.Or(in.Table, "query")); r.More {
+	file.Name = string(v.AppName()) + "-" + cluster.Slug(cmp.Or(in.Table, "query"))
+	if r.More {
 		file.Name += "-first-" + strconv.Itoa(len(r.Rows))
 	}
 	file.Name += ".csv"

@@ -50,7 +50,8 @@ func queriesOf(all *api.DatabaseActivity) *queriesPage {
 				row.Blocks++
 			}
 		}
-		if p.Sessions = append(p.Sessions, row); s.Waiting {
+		p.Sessions = append(p.Sessions, row)
+		if s.Waiting {
 			waiting++
 		}
 	}

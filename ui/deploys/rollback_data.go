@@ -142,7 +142,8 @@ func volumeChoices(ctx context.Context, v *web.Visit, in api.DataRollback) (name
 
 func rollBackData(_ context.Context, v *web.Visit) (api.TaskStep, error) {
 	in, err := dataRollbackIn(v)
-	if in.IfPlan = v.Form().Text("plan"); err == nil {
+	in.IfPlan = v.Form().Text("plan")
+	if err == nil {
 		err = v.CheckTypedName(string(v.AppName()))
 	}
 	return api.TaskStep{DataRollback: &in}, err

@@ -176,7 +176,8 @@ func rebuildStep(ctx context.Context, v *web.Visit, a *api.AppInfo, s api.Deploy
 	step.App = a.Name
 	r := cmp.Or(a.Release, &cluster.Release{})
 	if b := a.Build; b != nil && b.State == cluster.BuildFailed {
-		if r = (&cluster.Release{Commit: b.Commit}); b.Method == "image" {
+		r = (&cluster.Release{Commit: b.Commit})
+		if b.Method == "image" {
 			r.Prebuilt = b.Reason
 		}
 	} else if a.NewestFailed() || a.Current == 0 && a.Latest != 0 {

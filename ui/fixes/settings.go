@@ -39,7 +39,8 @@ func ReadFields(f *web.Form, shown Fields) (s api.DeploySettings, err error) {
 		s.MemoryBytes = cmp.Or(n<<20, cluster.DefaultMemoryBytes)
 	}
 	if path := changed("check", shown.CheckPath); path != nil {
-		if s.CheckPath = *path; *path == "" {
+		s.CheckPath = *path
+		if *path == "" {
 			f.Reject("Health check path", "a path such as /; the Scale page has the other kinds of checks")
 		}
 	}

@@ -89,7 +89,8 @@ func Of(a *api.AppInfo) Summary {
 	case api.AppIsFailingWrites:
 		s.Sentence = humanize.Capital(strings.TrimSuffix(a.WriteError, ".")) + "."
 	case api.AppIsNotResponding:
-		if s.Sentence = fmt.Sprintf("None of its %s is healthy.", replicas); a.Wanted == 1 {
+		s.Sentence = fmt.Sprintf("None of its %s is healthy.", replicas)
+		if a.Wanted == 1 {
 			s.Sentence = "Its replica is not healthy."
 		}
 		if a.Hung > 0 {

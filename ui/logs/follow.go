@@ -134,7 +134,8 @@ func newFeed() *feed { return &feed{more: make(chan struct{}, 1), tracers: trace
 func (f *feed) add(l mesh.LogLine) {
 	f.mu.Lock()
 	f.lines, f.last = f.tracers.appendTo(f.lines, l), time.Now()
-	if f.added++; f.added > linesShown {
+	f.added++
+	if f.added > linesShown {
 		f.cut()
 	}
 	f.mu.Unlock()
@@ -151,7 +152,8 @@ func (f *feed) cut() {
 	}
 	f.added = 0
 	f.lines = slices.DeleteFunc(f.lines, func(l mesh.LogLine) bool {
-		if over--; over < 0 {
+		over--
+		if over < 0 {
 			return false
 		}
 		if l.Source == "paas" && notices < feedNotices {

@@ -79,7 +79,8 @@ func showLogs(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if computed := len(p.Lines) > 0 && p.Lines[0].ID == ""; s.At == "" && !p.Period.Fixed && p.Problem == nil && !computed {
 		p.Follow = fmt.Sprintf("%s/logs/follow?%s", subject.Unit.Page(), s.Query())
 	}
-	if page.Body = p; subject.App != nil {
+	page.Body = p
+	if subject.App != nil {
 		page.Request = "/v1" + page.Here
 	}
 	return page, nil

@@ -44,7 +44,8 @@ func render(s docs.Section) (a article) {
 			n.Literal = []byte(strings.ReplaceAll(string(n.Literal), `\|`, "|"))
 		case n.Type == blackfriday.Heading:
 			n.Level -= depth
-			if n.HeadingID = docs.Anchor(textOf(n)); n.Level == 2 {
+			n.HeadingID = docs.Anchor(textOf(n))
+			if n.Level == 2 {
 				a.Contents = append(a.Contents, web.Link{Address: "#" + n.HeadingID, Name: textOf(n)})
 			}
 		}

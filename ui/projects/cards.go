@@ -103,7 +103,8 @@ func Describe(ctx context.Context, v *web.Visit, cards []Card) {
 
 func (c *Card) describe(i int, a *api.AppInfo, rate float64) {
 	row, host := &c.Services[i], publicHost(a)
-	if row.Kind = kindOf(a); a.Service == nil {
+	row.Kind = kindOf(a)
+	if a.Service == nil {
 		row.Release = a.Current
 	}
 	if host != "" {

@@ -78,7 +78,8 @@ func askClone(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if len(plan.Omitted) > 0 {
 		c.Text = append(c.Text, "It does not get "+strings.Join(plan.Omitted, ", ")+".")
 	}
-	if c.ShowPlan(&plan.ProjectPlan); c.Button == "" {
+	c.ShowPlan(&plan.ProjectPlan)
+	if c.Button == "" {
 		c.Question = fmt.Sprintf("%s cannot be cloned", in.From)
 	}
 	return web.Confirm(v.ProjectView(info, "", "", "/environments"), c, cloneCommand(in)), nil

@@ -24,7 +24,8 @@ func TestBoxesNeverOverlapAndEdgesLeadRight(t *testing.T) {
 		g, edges := layOut([]*node{{ID: "domain", next: []*node{pick()}}}, all), 0
 		for i, a := range g.Nodes {
 			overlaps := func(b *node) bool { return a.X == b.X && a.Y < b.Y+b.Height() && b.Y < a.Y+a.Height() }
-			if edges += len(a.next); slices.ContainsFunc(g.Nodes[:i], overlaps) || a.Y < 0 || a.X+boxWidth > g.Width || a.Y+a.Height() > g.Height {
+			edges += len(a.next)
+			if slices.ContainsFunc(g.Nodes[:i], overlaps) || a.Y < 0 || a.X+boxWidth > g.Width || a.Y+a.Height() > g.Height {
 				t.Errorf("box %s at %d,%d overlaps another or the border", a.ID, a.X, a.Y)
 			}
 			if slices.ContainsFunc(a.next, func(to *node) bool { return to.X <= a.X }) {

@@ -17,7 +17,8 @@ func changeCheck(ctx context.Context, v *web.Visit) (string, error) {
 	if err := check.Kind.UnmarshalText([]byte(f.Text("kind"))); err != nil {
 		return "", err
 	}
-	if check.Path = f.Text("path"); *check.Kind == cluster.CheckHTTP {
+	check.Path = f.Text("path")
+	if *check.Kind == cluster.CheckHTTP {
 		check.Path = cmp.Or(check.Path, "/")
 	} else if check.Path != "" {
 		f.Reject("Path", "empty unless the kind is HTTP")

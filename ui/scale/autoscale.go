@@ -75,7 +75,8 @@ func loadMetrics(t cluster.ProcessType, p cluster.Process, policy cluster.Autosc
 			Query: "histogram_quantile(0.95, sum by (le) (rate(paas_router_request_duration_seconds_bucket[WINDOW]))) * 1000"},
 		{Title: "Custom metric per replica", Target: policy.Target, Query: each(policy.Query)},
 	} {
-		if m.Class = "hot"; m.Target > 0 {
+		m.Class = "hot"
+		if m.Target > 0 {
 			all = append(all, m)
 		}
 	}

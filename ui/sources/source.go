@@ -26,7 +26,8 @@ type sourcePage struct {
 func (p *sourcePage) load(ctx context.Context, v *web.Visit) (err error) {
 	switch {
 	case p.App != nil:
-		if p.Branch = p.App.DeployBranch; p.App.Source != nil {
+		p.Branch = p.App.DeployBranch
+		if p.App.Source != nil {
 			p.Status, err = clientOf(v).source(ctx)
 		}
 	case p.Project.Repository != "":

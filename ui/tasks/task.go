@@ -43,8 +43,11 @@ func showTask(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if step.App != "" {
 		if a, err = v.API.App(ctx, step.App); err == nil {
 			page = v.AppView(a, "task", w.running, w.page)
-		} else if a = nil; web.IgnoreForbidden(web.IgnoreNotFound(err)) != nil {
-			return nil, err
+		} else {
+			a = nil
+			if web.IgnoreForbidden(web.IgnoreNotFound(err)) != nil {
+				return nil, err
+			}
 		}
 	}
 	p := pageOf(t, a, page.Here)
@@ -115,7 +118,8 @@ func successOf(t *api.TaskInfo, a *api.AppInfo, back string) *web.Outcome {
 		o.Links = []web.Link{{Address: "/apps/" + string(a.Name), Name: "View app"}}
 		if len(t.Deployments) > 0 && t.Deployments[0].Release != 0 {
 			release := t.Deployments[0].Release
-			if o.Heading += " on " + release.String(); a.Canary != nil && a.Canary.Release == release {
+			o.Heading += " on " + release.String()
+			if a.Canary != nil && a.Canary.Release == release {
 				o.Heading = a.Canary.String()
 			} else if a.Current != release {
 				o.Heading = release.String() + " was deployed and later replaced"
@@ -143,7 +147,8 @@ func successOf(t *api.TaskInfo, a *api.AppInfo, back string) *web.Outcome {
 			}
 		}
 	case step.Kind == "project":
-		if o.Links[0].Address = "/projects/" + step.Name; step.Action == "clone" { // the step names the source
+		o.Links[0].Address = "/projects/" + step.Name
+		if step.Action == "clone" { // the step names the source
 			o.Links[0].Address += "/environments"
 		}
 		for _, res := range t.Deployments {

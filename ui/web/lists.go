@@ -47,7 +47,8 @@ func PagerOf[T any](v *Visit, noun string, page paging.Page[T]) Pager {
 	}
 	link := func(cursor string) string {
 		u := *v.Request.URL
-		if query.Del("cursor"); cursor != "" {
+		query.Del("cursor")
+		if cursor != "" {
 			query.Set("cursor", cursor)
 		}
 		u.RawQuery = query.Encode()

@@ -53,7 +53,8 @@ func joinBlocks(blocks ...*parse.ListNode) {
 func joinLines(text []byte) (joined []byte) {
 	for {
 		line, rest, found := bytes.Cut(text, []byte("\n"))
-		if joined = append(joined, line...); !found {
+		joined = append(joined, line...)
+		if !found {
 			return joined
 		}
 		text = bytes.TrimLeft(rest, " \n")

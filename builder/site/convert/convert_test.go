@@ -121,7 +121,8 @@ func FuzzRead(f *testing.F) {
 
 func TestSettingsThatWereAppliedAreNotCalledIgnored(t *testing.T) {
 	r := Read(fstest.MapFS{"netlify.toml": {Data: []byte("build.publish = 'a'")}, "vercel.json": {Data: []byte(`{"regions": []}`)}}, ".")
-	if r.OmitSettings([]string{"netlify.toml"}); len(r.Warnings) != 1 || !strings.HasPrefix(r.Warnings[0], "vercel.json") {
+	r.OmitSettings([]string{"netlify.toml"})
+	if len(r.Warnings) != 1 || !strings.HasPrefix(r.Warnings[0], "vercel.json") {
 		t.Errorf("got %q, want only the warning about vercel.json", r.Warnings)
 	}
 }

@@ -96,7 +96,8 @@ func Start(t testing.TB) *Server {
 	}
 	s.run("migrate")
 	t.Cleanup(func() {
-		if s.Stop(); t.Failed() {
+		s.Stop()
+		if t.Failed() {
 			log, _ := os.ReadFile(filepath.Join(dir, "output"))
 			t.Logf("gitea wrote:\n%s", log[max(0, len(log)-4000):])
 		}

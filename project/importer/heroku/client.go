@@ -46,7 +46,8 @@ func list[T any](ctx context.Context, c *Client, path string, into *[]T) (err er
 		if next, err = c.get(ctx, path, next, &page); err != nil {
 			return err
 		}
-		if *into = append(*into, page...); next == "" {
+		*into = append(*into, page...)
+		if next == "" {
 			return nil
 		}
 	}
@@ -68,7 +69,8 @@ func (c *Client) get(ctx context.Context, path, page string, into any) (next str
 			if json.Unmarshal(body, into) != nil { // the error may quote a secret
 				return "", unreadable(path).Because("the response is too large, or is not the JSON of version 3 of the API")
 			}
-			if next = res.Header.Get("Next-Range"); res.StatusCode == http.StatusOK {
+			next = res.Header.Get("Next-Range")
+			if res.StatusCode == http.StatusOK {
 				next = ""
 			}
 			return next, nil

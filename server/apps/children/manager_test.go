@@ -183,7 +183,8 @@ func TestAReviewAppWhoseDataDoesNotFitIsNotCreated(t *testing.T) {
 		controltest.Propose(t, m.Plane, command.SetReviews{By: by, App: "shop", Settings: &cluster.ReviewSettings{CopyData: true}},
 			command.RecordReviews{By: by, App: "shop", Heads: map[cluster.ReviewID]cluster.ReviewHead{"1": review.Head}})
 		_, err := m.ReviewApp(t.Context(), "shop", review)
-		if controltest.WantError(t, err, cluster.KindUnplaceable, "unplaceable"); len(m.Store.State().Children("shop")) > 0 {
+		controltest.WantError(t, err, cluster.KindUnplaceable, "unplaceable")
+		if len(m.Store.State().Children("shop")) > 0 {
 			t.Error("it was created")
 		}
 	})

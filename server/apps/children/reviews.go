@@ -142,7 +142,8 @@ func (m *Manager) inherit(ctx context.Context, s *setup, parent *cluster.App, id
 		} else if !slices.Contains(inherit, l.Variable) {
 			continue
 		}
-		if s.Links = append(s.Links, l); l.Variable != "" {
+		s.Links = append(s.Links, l)
+		if l.Variable != "" {
 			s.config[l.Variable] = cluster.Redacted("http://" + l.Host)
 		}
 	}

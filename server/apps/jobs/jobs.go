@@ -79,7 +79,8 @@ func describe(st *cluster.State, app *cluster.App, t cluster.ProcessType, p clus
 	case app.Child != nil:
 		info.Problem = "review apps and test runs have no scheduled runs"
 	case !info.Stopped:
-		if info.Next = schedule.Next(now); state.LastDue.After(now) { // the clock was set back
+		info.Next = schedule.Next(now)
+		if state.LastDue.After(now) { // the clock was set back
 			info.Next = schedule.Next(state.LastDue)
 		}
 		if !schedule.Last(now).After(state.LastDue) {

@@ -52,7 +52,8 @@ func TestMetricsAndProblemsOfAJob(t *testing.T) {
 			t.Errorf("%s: got %+v", name, info)
 		}
 		app.Stopped = []cluster.ProcessType{"tick"}
-		if d.PutApp(app); len(samples(d.State(), now)) != 0 {
+		d.PutApp(app)
+		if len(samples(d.State(), now)) != 0 {
 			t.Errorf("%s: a stopped job has metrics", name)
 		}
 	}

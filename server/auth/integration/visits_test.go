@@ -66,7 +66,8 @@ func TestAVisitorGetsCodesOnlyForTheirApp(t *testing.T) {
 		}
 		must(h.Client.DestroyApp(ctx, "blog", "blog"))
 		servertest.PassTime(time.Minute)
-		if protect("blog"); bytes.Equal(first.Key, routed("blog").Key) {
+		protect("blog")
+		if bytes.Equal(first.Key, routed("blog").Key) {
 			t.Error("a later app has the same key")
 		}
 	})

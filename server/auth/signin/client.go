@@ -139,7 +139,8 @@ func (d *discovery) scopes(p *cluster.Provider) []string {
 	if len(p.Scopes) > 0 {
 		return append(all, slices.DeleteFunc(slices.Clone(p.Scopes), func(s string) bool { return s == oidc.ScopeOpenID })...)
 	}
-	if all = append(all, oidc.ScopeEmail, oidc.ScopeProfile); d.hasGroups && len(p.Groups) > 0 {
+	all = append(all, oidc.ScopeEmail, oidc.ScopeProfile)
+	if d.hasGroups && len(p.Groups) > 0 {
 		all = append(all, "groups")
 	}
 	return all

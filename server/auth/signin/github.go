@@ -152,7 +152,8 @@ func listAll[T any](ctx context.Context, g gitHubAPI, path string) (all []T, err
 		var items []T
 		query := url.Values{"per_page": {strconv.Itoa(gitHubPageSize)}, "page": {strconv.Itoa(page)}}
 		more, err := g.get(ctx, path, query, &items)
-		if all = append(all, items...); err != nil || !more {
+		all = append(all, items...)
+		if err != nil || !more {
 			return all, err
 		}
 	}

@@ -45,7 +45,8 @@ func (c *Cache[T]) Values(st *cluster.State) iter.Seq[T] {
 // update never modifies the old entries, which an iterator may still use.
 func (c *Cache[T]) update(st *cluster.State) {
 	changed := st.Since(c.state).AffectedApps()
-	if c.state = st; len(changed) == 0 {
+	c.state = st
+	if len(changed) == 0 {
 		return
 	}
 	next := slices.DeleteFunc(slices.Clone(c.entries), func(e entry[T]) bool { return changed[e.app] })

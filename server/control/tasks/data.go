@@ -38,7 +38,8 @@ func (m *Manager) open(t *cluster.Task) (*data, error) {
 	if err != nil {
 		return d, err
 	}
-	if err = json.Unmarshal(plain, d); t.State == cluster.TaskFailed && d.Error == nil { // see command.Restore
+	err = json.Unmarshal(plain, d)
+	if t.State == cluster.TaskFailed && d.Error == nil { // see command.Restore
 		d.Error = cluster.Conflict("task", "the task was stopped").Because("the cluster was restored from a backup").
 			WithHint("check the events, and start it again if necessary")
 	}

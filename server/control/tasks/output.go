@@ -110,7 +110,8 @@ func (o *output) add(p api.Progress) {
 		o.forgotten = max(o.forgotten, o.reports[i].Sequence)
 		o.reports = slices.Delete(o.reports, i, i+1)
 	}
-	if o.reports = append(o.reports, p); isProgress(p) {
+	o.reports = append(o.reports, p)
+	if isProgress(p) {
 		o.begin()
 	}
 }
@@ -139,7 +140,8 @@ func flatten(all []api.Progress) (flat []api.Progress) {
 		if p.Service != "" {
 			p, shown = control.WithPrefix(p.Service, p)
 		}
-		if p.Service = ""; shown {
+		p.Service = ""
+		if shown {
 			flat = append(flat, p)
 		}
 	}

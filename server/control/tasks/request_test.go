@@ -108,7 +108,8 @@ func TestAnInterruptedApplyLetsItsRolloutContinue(t *testing.T) {
 		h := servertest.NewHost(t)
 		ctx, interrupt := context.WithCancel(t.Context())
 		id, _, result := applyUntilGate(ctx, h, h.Client)
-		if interrupt(); !errors.Is(<-result, context.Canceled) || h.AwaitTask(id).State != cluster.TaskCancelled {
+		interrupt()
+		if !errors.Is(<-result, context.Canceled) || h.AwaitTask(id).State != cluster.TaskCancelled {
 			t.Fatal("the task was not interrupted")
 		}
 		h.Agent.OpenGate("gate")
@@ -151,7 +152,8 @@ func TestASecondApplyWaitsForTheFirst(t *testing.T) {
 		h.Restart()
 		servertest.PassTime(5 * time.Second)
 		task, err := h.Client.Task(t.Context(), second)
-		if h.Must(err); task.WaitsFor != first || h.Server.Store.State().LookupApp("shop-three") != nil {
+		h.Must(err)
+		if task.WaitsFor != first || h.Server.Store.State().LookupApp("shop-three") != nil {
 			t.Fatalf("the second task does not wait: %+v", task)
 		}
 		servertest.WantText(t, task.Output[0].Text, string(first), "apply project shop")
@@ -253,7 +255,8 @@ func TestCancellingAnApplyStopsItsMigration(t *testing.T) {
 		if running, err := h.Client.Tasks(t.Context()); len(running) != 1 || h.Agent.Running("shop-migrate") != 1 {
 			t.Fatalf("an interruption has ended the task or its migration: %+v, %v", running, err)
 		}
-		if h.WantTask(id, cluster.TaskCancelled); h.Agent.Running("shop-migrate") != 0 {
+		h.WantTask(id, cluster.TaskCancelled)
+		if h.Agent.Running("shop-migrate") != 0 {
 			t.Error("the migration still runs")
 		}
 	})

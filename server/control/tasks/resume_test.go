@@ -62,7 +62,8 @@ func TestALaterStepFollowsARename(t *testing.T) {
 			t.Errorf("the running tasks are %+v, %v", running, err)
 		}
 		h.Agent.OpenGate("gate")
-		if h.WantTask(id, cluster.TaskSucceeded); h.LatestOf("news") != 1 {
+		h.WantTask(id, cluster.TaskSucceeded)
+		if h.LatestOf("news") != 1 {
 			t.Errorf("the renamed app is at %s", h.LatestOf("news"))
 		}
 	})
@@ -76,7 +77,8 @@ func TestALaterStepSparesANewAppOfTheSameName(t *testing.T) {
 		h.Must(h.Client.DestroyApp(t.Context(), "blog", "blog"))
 		h.CreateApp("blog")
 		h.Agent.OpenGate("gate")
-		if wantFailure(h, id, 1, "destroyed meanwhile"); h.LatestOf("blog") != 0 {
+		wantFailure(h, id, 1, "destroyed meanwhile")
+		if h.LatestOf("blog") != 0 {
 			t.Error("the task has deployed the new app")
 		}
 	})
@@ -103,7 +105,8 @@ func TestAnInterruptedStepIsRepeatedOnlyIfThatIsSafe(t *testing.T) {
 				})
 			}
 			h.Agent.OpenGate("gate")
-			if wantFailure(h, id, 0, reason); h.LatestOf("shop-two") != 0 {
+			wantFailure(h, id, 0, reason)
+			if h.LatestOf("shop-two") != 0 {
 				t.Error("the rest of the project was applied")
 			}
 		})
@@ -120,7 +123,8 @@ func TestATaskAppliesOnlyTheAcceptedPlan(t *testing.T) {
 		h.Apply(`services: {web: {image: "web:3"}}`)
 		before := h.LatestOf("shop-web")
 		err := h.RunTask(h.Client, api.TaskStep{Project: &api.TaskProject{Project: next}})
-		if servertest.WantKind(t, err, cluster.KindConflict, "plan_stale"); h.LatestOf("shop-web") != before {
+		servertest.WantKind(t, err, cluster.KindConflict, "plan_stale")
+		if h.LatestOf("shop-web") != before {
 			t.Error("the outdated plan was applied")
 		}
 	})
@@ -135,7 +139,8 @@ func TestAResumedPruneSparesAServiceThatWasAddedMeanwhile(t *testing.T) {
 		h.Must(h.ApplySteps(h.Translate(`services: {added: {image: x}}`), 2))
 		h.Restart()
 		h.Agent.OpenGate("gate")
-		if wantFailure(h, id, 0, "new confirmation"); h.Server.Store.State().LookupApp("shop-added") == nil {
+		wantFailure(h, id, 0, "new confirmation")
+		if h.Server.Store.State().LookupApp("shop-added") == nil {
 			t.Error("the added service was destroyed")
 		}
 	})
@@ -150,7 +155,8 @@ func TestATaskResumesWithoutTheAuditLog(t *testing.T) {
 		}
 		h.Restart()
 		h.Agent.OpenGate("gate")
-		if h.WantTask(id, cluster.TaskSucceeded); h.LatestOf("shop-one") != 1 || h.LatestOf("shop-two") != 1 {
+		h.WantTask(id, cluster.TaskSucceeded)
+		if h.LatestOf("shop-one") != 1 || h.LatestOf("shop-two") != 1 {
 			t.Errorf("the services are at %s and %s", h.LatestOf("shop-one"), h.LatestOf("shop-two"))
 		}
 	})

@@ -80,7 +80,8 @@ func (m *Manager) runTask(ctx context.Context, s *step) {
 	lockErr := m.awaitLocks(ctx, s.report, id)
 	failure = cmp.Or(failure, lockErr)
 	for s.index = s.task.Step; failure == nil && s.index < len(d.Inputs); s.index++ {
-		if end.Step = s.index; !m.propose(ctx, command.AdvanceTask{By: control.Platform(), ID: id, Step: s.index}) {
+		end.Step = s.index
+		if !m.propose(ctx, command.AdvanceTask{By: control.Platform(), ID: id, Step: s.index}) {
 			return
 		}
 		d.Result, failure = s.run(ctx)

@@ -96,7 +96,8 @@ func (s *step) run(term context.Context) (*api.DeployResult, error) {
 		res, err = s.supervise(term)
 	}
 	if err != nil && s.denied {
-		if s.cancelAgain(term); s.response == control.AlreadyDone {
+		s.cancelAgain(term)
+		if s.response == control.AlreadyDone {
 			return res, nil
 		}
 	}
@@ -143,7 +144,8 @@ func (s *step) cancelAgain(term context.Context) {
 // cancel passes the users' request to the operation.
 func (s *step) cancel(term context.Context) {
 	before := s.response
-	if s.handled = s.requestIn(s.Store.State()); before == control.AlreadyDone {
+	s.handled = s.requestIn(s.Store.State())
+	if before == control.AlreadyDone {
 		return
 	}
 	s.undo(term, func(ctx context.Context, a *control.Attempt) (err error) {

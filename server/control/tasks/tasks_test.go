@@ -69,7 +69,8 @@ func TestARestoreInATaskRunsOnceAcrossARestart(t *testing.T) {
 			})
 			id := <-started
 			h.Restart()
-			if other.StopAgent(); state == cluster.TaskSucceeded {
+			other.StopAgent()
+			if state == cluster.TaskSucceeded {
 				other.Server = h.Server
 				other.StartAgent()
 				t.Cleanup(other.StopAgent)

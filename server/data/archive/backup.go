@@ -141,7 +141,8 @@ func (k *packSink) bypassDisk(ctx context.Context, offsite place, p Piece, conte
 	defer cancel()
 	began := time.Now()
 	err := k.upload(limited, offsite, p, content)
-	if k.patience -= time.Since(began); err != nil {
+	k.patience -= time.Since(began)
+	if err != nil {
 		k.patience = 0
 	}
 	return err == nil

@@ -93,7 +93,8 @@ func (all Pieces) Summary() Summary {
 			s.Fulls = append(s.Fulls, p)
 			continue
 		}
-		if logs++; logs > 1 && p.After == 0 {
+		logs++
+		if logs > 1 && p.After == 0 {
 			s.GapEnd = p.Time()
 		}
 		s.Log, s.Broken = p, origins[i] == 0 && s.Full.After != p.Until
@@ -215,7 +216,8 @@ func (all Pieces) Horizon(now time.Time, kept time.Duration) time.Time {
 		if p.Kind != Full {
 			continue
 		}
-		if days[p.Time().Truncate(day)] = true; len(days) > int(kept/day) && now.Sub(p.Time()) >= kept {
+		days[p.Time().Truncate(day)] = true
+		if len(days) > int(kept/day) && now.Sub(p.Time()) >= kept {
 			return p.Time()
 		}
 	}

@@ -72,7 +72,8 @@ func (weekOfLog) List(context.Context, cluster.ArchiveID) (map[string]int64, err
 	sizes := map[string]int64{}
 	for n := range int64(weekPieces) {
 		p := weekPiece(n)
-		if sizes[p.Name()] = 1; n%(24*360) == 0 {
+		sizes[p.Name()] = 1
+		if n%(24*360) == 0 {
 			sizes[Piece{Kind: Full, Until: p.Until + 1, After: p.Until, Sum: p.Sum}.Name()] = 1
 		}
 	}

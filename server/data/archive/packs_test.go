@@ -27,7 +27,8 @@ func TestALargeBackupBypassesTheDiskAndIsVerifiedBySamples(t *testing.T) {
 	if _, own := w.Bytes(); own > w.cache || err != nil {
 		t.Fatalf("the backup took %d bytes of the server's disk: %v", own, err)
 	}
-	if w.must(w.Distribute(t.Context(), p, noMeter{}), w.Evict(t.Context())); w.bucket.readBytes > 0 || w.Cached(t.Context(), p) {
+	w.must(w.Distribute(t.Context(), p, noMeter{}), w.Evict(t.Context()))
+	if w.bucket.readBytes > 0 || w.Cached(t.Context(), p) {
 		t.Errorf("%d bytes were downloaded, and the copies are %+v", w.bucket.readBytes, w.Copies())
 	}
 	for range sampleRounds {
@@ -64,7 +65,8 @@ func TestAPackWithoutAnIntactCopyIsStoredAgainByTheNextBackup(t *testing.T) {
 			t.Errorf("verify: %v", err)
 		}
 		time.Sleep(2 * listAgain)
-		if w.must(w.Refresh(t.Context())); !w.Damaged(first) || w.Verify(t.Context(), Pieces{first}) == nil {
+		w.must(w.Refresh(t.Context()))
+		if !w.Damaged(first) || w.Verify(t.Context(), Pieces{first}) == nil {
 			t.Error("a listing hid the damage")
 		}
 		if err := w.Read(t.Context(), Pieces{first}, io.Discard); !errors.Is(err, ErrNoIntactCopy) {
@@ -74,7 +76,8 @@ func TestAPackWithoutAnIntactCopyIsStoredAgainByTheNextBackup(t *testing.T) {
 		w.must(w.Verify(t.Context(), Pieces{second}), replicate(t.Context(), w.Replicator))
 		w.wantRestore(w.recovered(), first, data)
 		w.wantRestore(w.recovered(), second, data)
-		if w.must(w.RemoveAll(t.Context())); w.recovered().bytesAt(allPlaces) != 0 {
+		w.must(w.RemoveAll(t.Context()))
+		if w.recovered().bytesAt(allPlaces) != 0 {
 			t.Error("the damaged pack outlives its archive")
 		}
 	})
@@ -187,7 +190,8 @@ func TestEveryLocationReadsAPartOfAPack(t *testing.T) {
 		}),
 		"peer": Peer(func(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
 			w := httptest.NewRecorder()
-			if mux.ServeHTTP(w, httptest.NewRequestWithContext(ctx, method, path, body)); w.Code != http.StatusOK {
+			mux.ServeHTTP(w, httptest.NewRequestWithContext(ctx, method, path, body))
+			if w.Code != http.StatusOK {
 				return nil, errors.New(w.Body.String())
 			}
 			return w.Result(), nil
@@ -227,7 +231,8 @@ func TestASuspectPackIsClearedOnlyByReadingIt(t *testing.T) {
 		t.Error("a pack that cannot be read counts as intact")
 	}
 	w.bucket.failAfter = -1
-	if w.must(s.Verify(t.Context(), Pieces{p})); s.Damaged(p) || len(s.DamagedPacks()) != 0 {
+	w.must(s.Verify(t.Context(), Pieces{p}))
+	if s.Damaged(p) || len(s.DamagedPacks()) != 0 {
 		t.Error("an intact pack counts as damaged")
 	}
 }
@@ -250,7 +255,8 @@ func TestNoOldPackIsReusedAfterTooManyWereDamaged(t *testing.T) {
 	for i := range maxDamagedPacks {
 		w.config.DamagedPacks = append(w.config.DamagedPacks, fmt.Sprintf("%d_%016x.pack", time.Now().UnixMilli(), i))
 	}
-	if w.backUp(data); len(w.packs.all()) != 2 {
+	w.backUp(data)
+	if len(w.packs.all()) != 2 {
 		t.Errorf("the packs are %v", w.packs.all())
 	}
 }

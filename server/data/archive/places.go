@@ -86,7 +86,8 @@ func (s *Replicator) places() []place {
 	defer s.mu.Unlock()
 	var used placeSet
 	for name, k := range s.states {
-		if used |= k.bit; locations[name] == nil {
+		used |= k.bit
+		if locations[name] == nil {
 			s.index.replace(k.bit, nil)
 			s.packs.replace(k.bit, nil)
 			delete(s.states, name)

@@ -93,7 +93,8 @@ func (s *Replicator) fromAnyCopy(p Piece, read func(at place, size int64) error)
 			return nil
 		}
 		listed := false
-		if s.at(at, func() { listed = !at.listedAt.IsZero() }); !isLost(err) && (!listed || at.role >= roleOffsite) {
+		s.at(at, func() { listed = !at.listedAt.IsZero() })
+		if !isLost(err) && (!listed || at.role >= roleOffsite) {
 			uncertain = err
 		} else if errors.Is(err, chunk.ErrDamaged) {
 			failure = err

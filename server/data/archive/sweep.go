@@ -66,7 +66,8 @@ func (s *Replicator) sweepable(ctx context.Context, delay time.Duration) (due Pi
 		if !known {
 			since = time.Now()
 		}
-		if s.unused[p] = since; listed.Sub(since) > delay {
+		s.unused[p] = since
+		if listed.Sub(since) > delay {
 			due = append(due, p)
 		}
 	}

@@ -21,7 +21,8 @@ func (k *archiveKeeper) begin(name string, report *control.Report, totalBytes in
 	a, began := &activity{name, report.Meter(totalBytes)}, time.Now()
 	k.running.Store(a)
 	return a.meter, func() {
-		if k.running.CompareAndSwap(a, nil); time.Since(began) >= time.Second {
+		k.running.CompareAndSwap(a, nil)
+		if time.Since(began) >= time.Second {
 			report.Send(api.Progress{Kind: api.ProgressWaiting}) // the last estimate no longer holds
 		}
 	}

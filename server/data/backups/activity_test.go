@@ -17,7 +17,8 @@ func TestScheduledWorkTakesTurnsButWaitsForNoLongOne(t *testing.T) {
 				t.Errorf("a turn began after %v, want %v", got, want)
 			}
 		}
-		if long(); len(all) != 2 {
+		long()
+		if len(all) != 2 {
 			t.Error("the long one has released the turn of another")
 		}
 	})

@@ -40,7 +40,8 @@ func TestAnInheritedArchiveStaysUntilItsSuccessorIsVerified(t *testing.T) {
 		t.Error("the only backup is given up")
 	}
 	own.VerifiedAt = late
-	if d.PutArchive(own); !inheritanceOver(d.State(), st.Archive("first"), late) {
+	d.PutArchive(own)
+	if !inheritanceOver(d.State(), st.Archive("first"), late) {
 		t.Error("the inherited archive stays after the new one was verified")
 	}
 }

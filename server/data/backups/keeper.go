@@ -217,8 +217,11 @@ func (k *archiveKeeper) saveWhenDue(ctx context.Context) {
 		err := k.saveScheduled(ctx)
 		if err == nil {
 			failures = 0
-		} else if failures++; failures == 1 && ctx.Err() == nil {
-			k.Log.Warn("backup failed", "app", string(k.record().App), "err", err)
+		} else {
+			failures++
+			if failures == 1 && ctx.Err() == nil {
+				k.Log.Warn("backup failed", "app", string(k.record().App), "err", err)
+			}
 		}
 		switch has := k.replicator.Summary(); {
 		case has.Broken && !has.GapEnd.IsZero():
@@ -256,7 +259,8 @@ func (k *archiveKeeper) measure(now time.Time) *metric.SampleSet {
 	if due, has := x.CreatedAt, k.replicator.Summary(); x.Scheduled {
 		every, logs := k.schedule()
 		if spans := has.Spans; len(spans) > 0 {
-			if due = has.Full.Time().Add(every); logs {
+			due = has.Full.Time().Add(every)
+			if logs {
 				due = cluster.Earlier(due.Add(TimeLimit), spans[len(spans)-1].To.Add(idleLogEvery))
 			}
 		}

@@ -39,7 +39,8 @@ func TestAClockThatWasBehindLosesNoBackups(t *testing.T) {
 			}
 		}
 		k := a.keepers[old]
-		if k.expiringSince = now.Add(-expiryNotice); k.expired(k.record()) {
+		k.expiringSince = now.Add(-expiryNotice)
+		if k.expired(k.record()) {
 			t.Error("a backup from 2 days ago expires")
 		}
 	})

@@ -37,7 +37,8 @@ func (m *Manager) MarkBackup(ctx context.Context, v *cluster.Volume, since time.
 	if owner == nil || x == nil {
 		return p
 	}
-	if p.Database, p.Archive = owner.Identity(), x.ID; owner.Service == nil {
+	p.Database, p.Archive = owner.Identity(), x.ID
+	if owner.Service == nil {
 		p.Files = v.Name
 	}
 	k, err := m.keeper(ctx, x.ID)

@@ -94,7 +94,8 @@ func TestRetentionFollowsTheSettingAndKeepsTheVerifiedBackup(t *testing.T) {
 			if err := a.expire(t.Context()); err != nil || a.replicator.Summary().Full.Until != now.UnixMilli() {
 				t.Errorf("the newest backup is gone after the retention period: %v", err)
 			}
-			if a.expiringSince = now; a.expired(&cluster.Archive{EndedAt: now}) {
+			a.expiringSince = now
+			if a.expired(&cluster.Archive{EndedAt: now}) {
 				t.Error("the setting deletes the last backup of a destroyed volume")
 			}
 			if !restoreTestDue(a.record(), a.retention(), time.Now()) {

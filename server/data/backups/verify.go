@@ -27,7 +27,8 @@ import (
 func restoreTestDue(x *cluster.Archive, retention time.Duration, now time.Time) bool {
 	last, wait := x.CreatedAt, restoreTestRetry
 	if x.Rehearsal != nil {
-		if last = x.Rehearsal.At; !x.Rehearsal.Failed {
+		last = x.Rehearsal.At
+		if !x.Rehearsal.Failed {
 			wait = min(restoreTestEvery, retention)
 		}
 	}

@@ -21,7 +21,8 @@ func TestRehearsalsAreWeeklyUnlessTheyFail(t *testing.T) {
 			!restoreTestDue(&c.archive, cluster.BackupsKept, at.Add(c.after)) {
 			t.Errorf("%s is not due after %v", name, c.after)
 		}
-		if c.archive.EndedAt = at; restoreTestDue(&c.archive, cluster.BackupsKept, at.Add(c.after)) {
+		c.archive.EndedAt = at
+		if restoreTestDue(&c.archive, cluster.BackupsKept, at.Add(c.after)) {
 			t.Errorf("%s is due for a destroyed service", name)
 		}
 	}
@@ -32,7 +33,8 @@ func TestOnlyAUserLetsChecksumsClearAFailedTrial(t *testing.T) {
 	if needsTrial(failed, false) == nil || needsTrial(failed, true) != nil || needsTrial(&cluster.Archive{Service: failed.Service}, false) != nil {
 		t.Error("checksums must suffice, except for a scheduled test after a failed one")
 	}
-	if failed.Rehearsal.OnlyCopies = true; needsTrial(failed, false) != nil {
+	failed.Rehearsal.OnlyCopies = true
+	if needsTrial(failed, false) != nil {
 		t.Error("a bucket that did not respond calls for a trial restore")
 	}
 }

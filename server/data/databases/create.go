@@ -185,7 +185,8 @@ func (s *Manager) describeService(
 	}
 	l = launch{recipe: recipe, service: create.Service, plan: plan}
 	l.Description = fmt.Sprintf("Create %s, plan %s", create.Service, plan.Name)
-	if create.By = s.By(ctx); twin == nil {
+	create.By = s.By(ctx)
+	if twin == nil {
 		create.Login, err = newLogin(s.Deployer.Plane, recipe, "")
 	} else {
 		var config map[string]cluster.Redacted
@@ -238,7 +239,8 @@ func createCommand(
 	if c.Service, err = recipe.WithExtensions(c.Service, extensions); err != nil {
 		return c, err
 	}
-	if c.Service.Cache = in.Cache; in.Cache && !recipe.Cache {
+	c.Service.Cache = in.Cache
+	if in.Cache && !recipe.Cache {
 		return c, cluster.Invalid("service_kind", "%s cannot be a cache", recipe.Kind).WithoutFlag("cache")
 	}
 	if !in.Cache && in.Parent == "" {

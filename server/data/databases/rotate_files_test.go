@@ -74,7 +74,8 @@ func TestRotationStopsBeforeItChangesAnAppWithThePasswordInAFile(t *testing.T) {
 				Files:     []cluster.ReleaseFile{{Path: "/etc/pw", Content: sealed["/etc/pw"]}}})
 		m, before := &Manager{Deployer: &deploy.Deployer{Plane: p}}, p.Store.State().Index()
 		err = m.retireLogin(ctx, control.NewReport(nil), "db", login("old-secret"), login("new-secret"))
-		if controltest.WantError(t, err, cluster.KindConflict, "service"); p.Store.State().Index() != before {
+		controltest.WantError(t, err, cluster.KindConflict, "service")
+		if p.Store.State().Index() != before {
 			t.Error("the refused rotation changed the state")
 		}
 	})

@@ -123,7 +123,8 @@ func (s *Manager) maintainSettings(ctx context.Context, name cluster.AppName) {
 // applyChangedSettings returns when a running database uses the settings of a change. One that is down or restarts gets
 // them from maintainSettings.
 func (s *Manager) applyChangedSettings(ctx context.Context, change *api.DeployResult, names []string) error {
-	if s.stateOf(change.App).settings.markChanged(names); change.Deployment != "" {
+	s.stateOf(change.App).settings.markChanged(names)
+	if change.Deployment != "" {
 		return nil
 	}
 	err := s.applySettings(ctx, change.App)

@@ -37,7 +37,8 @@ func historyOf(st *cluster.State, app cluster.AppName) history {
 	for x := range st.Deployments(app) {
 		r, _ := st.Release(app, x.Release)
 		from, _ := st.Release(app, x.From)
-		if h.first = cmp.Or(h.first, x.Release); x.CommandAt.IsZero() && x.DataAt.IsZero() && !x.SwapsData {
+		h.first = cmp.Or(h.first, x.Release)
+		if x.CommandAt.IsZero() && x.DataAt.IsZero() && !x.SwapsData {
 			if r == nil || from == nil || r.RollbackOf == 0 && r.Image.Digest != from.Image.Digest {
 				h.unmarked = append(h.unmarked, x)
 			}
@@ -62,7 +63,8 @@ func (h history) choose(to, before cluster.ReleaseVersion) (cluster.ReleaseVersi
 		if !found {
 			return 0, change{}, e.Because("no release command, migration service or image update of %s has recorded a restore point", h.app)
 		}
-		if to = latest.From; latest.SwapsData {
+		to = latest.From
+		if latest.SwapsData {
 			return 0, change{}, e.Because("%s has already rolled back the data, and an undo needs a version", latest.Release).
 				WithFix("to undo it", "%s", api.DataRollback{To: to, Before: latest.Release}.Command(h.app))
 		}

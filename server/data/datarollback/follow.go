@@ -14,7 +14,8 @@ func (m *Manager) begin(ctx context.Context, name cluster.AppName, id string, in
 	if err != nil {
 		return err
 	}
-	if in.To = p.begin.To; in.IfPlan != p.id(m.Store.State()) { // planning takes time
+	in.To = p.begin.To
+	if in.IfPlan != p.id(m.Store.State()) { // planning takes time
 		return cluster.Conflict("plan_stale", "nothing was rolled back").
 			Because("the preview was not confirmed, or the app or its databases and volumes have changed since").
 			WithFix("review it again", "%s", in.Command(name))

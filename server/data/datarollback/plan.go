@@ -205,7 +205,8 @@ func (p *plan) planData(ctx context.Context, in api.DataRollback) error {
 		}
 		p.preview.Data.Databases = append(p.preview.Data.Databases, entry)
 	}
-	if p.preview.Downtime = "the app restarts"; len(p.begin.Points) > 0 {
+	p.preview.Downtime = "the app restarts"
+	if len(p.begin.Points) > 0 {
 		p.preview.Downtime = "the app and its databases restart"
 	}
 	if !p.change.SwapsData {
@@ -238,7 +239,8 @@ func (p *plan) addDatabase(ctx context.Context, db *cluster.App, entry *api.Data
 	case p.change.SwapsData:
 		err = p.checkKept(ctx, v, point)
 	default:
-		if point.Moment, err = p.momentOf(ctx, db, point); !hasLog(db) {
+		point.Moment, err = p.momentOf(ctx, db, point)
+		if !hasLog(db) {
 			entry.Moment = point.Moment
 		}
 		p.begin.Points[len(p.begin.Points)-1] = point

@@ -200,7 +200,8 @@ func unmarkedDeployment(st *cluster.State, app *cluster.App) (found *cluster.Dep
 
 // planRuns finds the runs of migration services that the rollback takes back, so that the next apply repeats them.
 func (p *plan) planRuns() error {
-	if p.begin.Runs = slices.Clone(p.change.Runs); p.app.Project == nil {
+	p.begin.Runs = slices.Clone(p.change.Runs)
+	if p.app.Project == nil {
 		return nil
 	}
 	for _, job := range p.st.MembersInOrder(p.app.Project.Name) {

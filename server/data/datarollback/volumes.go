@@ -18,7 +18,8 @@ import (
 func volumesOf(st *cluster.State, app *cluster.App) (all []*cluster.Volume) {
 	users := []*cluster.App{app}
 	for _, other := range st.Dependencies(app) {
-		if users = append(users, other); st.RunsOnce(other) {
+		users = append(users, other)
+		if st.RunsOnce(other) {
 			users = append(users, st.Dependencies(other)...)
 		}
 	}
@@ -57,7 +58,8 @@ func (p *plan) planVolumes(ctx context.Context, in api.DataRollback) error {
 	all := slices.Clone(own)
 	for _, point := range p.change.Data {
 		if v := liveVolume(p.st, point); v != nil && point.Files != "" {
-			if points[v.ID] = point; !hasVolume(all, v) && p.visible(v.App) {
+			points[v.ID] = point
+			if !hasVolume(all, v) && p.visible(v.App) {
 				all = append(all, v)
 			}
 		}

@@ -120,7 +120,8 @@ func archivesOf(st *cluster.State, q Request) (found []*cluster.Archive, err err
 		if x.Service == nil {
 			name += "/" + string(x.Volume)
 		}
-		if all = append(all, name); x.App == q.App && (q.Volume == "" || q.Volume == x.Volume) {
+		all = append(all, name)
+		if x.App == q.App && (q.Volume == "" || q.Volume == x.Volume) {
 			found, matching = append(found, x), append(matching, name)
 		}
 	}

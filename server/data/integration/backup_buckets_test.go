@@ -169,7 +169,8 @@ func TestANewLeaderDoesNotReuseADamagedPack(t *testing.T) {
 		}
 		v.BackUp("first")
 		wantBackup(v, time.Time{}, want)
-		if servertest.PassTime(time.Minute); v.Server.Store.State().ArchiveOf("blog", "data").Rehearsal.Failed {
+		servertest.PassTime(time.Minute)
+		if v.Server.Store.State().ArchiveOf("blog", "data").Rehearsal.Failed {
 			t.Error("the failed restore test is not repeated after the repair")
 		}
 		v.Must(servertest.ErrorOf(v.Client.BackUp(t.Context(), "blog", "data", api.BackUp{Action: api.BackUpVerify}, nil)))

@@ -184,7 +184,8 @@ func TestARestoreTestWritesNothingAndStartsNoWorker(t *testing.T) {
 	if stopped := h.Server.Store.State().LookupApp("blog").Stopped; !slices.Equal(stopped, []cluster.ProcessType{"worker"}) {
 		t.Errorf("stopped: %v", stopped)
 	}
-	if h.Stop(); !slices.Equal(objects(), before) {
+	h.Stop()
+	if !slices.Equal(objects(), before) {
 		t.Errorf("the bucket has %v, and had %v", objects(), before)
 	}
 }

@@ -26,7 +26,8 @@ func TestAllVariablesStayOnOneDatabase(t *testing.T) {
 			servertest.InBubble(t, func(t *testing.T) {
 				h, ctx := servertest.NewLinkedBlog(t), t.Context()
 				whole, parts := h.PrintedLogin("db")
-				switch parts = append(parts, "DIRECT_URL="+whole); how {
+				parts = append(parts, "DIRECT_URL="+whole)
+				switch how {
 				case "written":
 					h.Configure("blog", "DIRECT_URL:=${db.direct_url}", "PGHOST:=${db.host}", "PGUSER:=${db.user}", "PGPASSWORD:=${db.password}")
 				case "pasted":
@@ -97,7 +98,8 @@ func TestTheDatabaseVariablesOfAServiceAreReferences(t *testing.T) {
 		h.Change(h.Client.Rollback(ctx, "shop-web", api.Rollback{}))
 		h.WantLoginOf("shop-web", "shop-db")
 		latest := h.LatestOf("shop-web")
-		if h.Apply(servertest.SeparateLoginFile); h.LatestOf("shop-web") != latest {
+		h.Apply(servertest.SeparateLoginFile)
+		if h.LatestOf("shop-web") != latest {
 			t.Error("the same file made a release")
 		}
 		plan := h.CloneProject(api.CloneProject{From: "shop", Environment: "qa", Inherit: []string{"BOTH"}})

@@ -77,7 +77,8 @@ func TestReleasedClientsDoNotWaitForTheRetryOfALink(t *testing.T) {
 			}
 			client := h.NewClient(api.ClientConfig{Token: cluster.Redacted(h.AgentToken(h.Client, "")), Version: version})
 			res, err := client.Link(ctx, app, api.CreateLink{To: "shop-db"})
-			if h.Must(err); (res.Deployment != "") != waits || h.LatestOf(app) != 2 {
+			h.Must(err)
+			if (res.Deployment != "") != waits || h.LatestOf(app) != 2 {
 				t.Errorf("%s got %+v, and the latest release is %s", version, res, h.LatestOf(app))
 			}
 		}

@@ -29,7 +29,8 @@ func (p *pendingMove) start(phase cluster.CopyPhase) *pendingMove {
 	client, from, to := p.Host.Client, p.Host.Agent.Disk, p.Other.Agent.Disk
 	from.With(func() { from.Slow = phase == cluster.CopyPrecopying })
 	to.With(func() { to.Hang = phase == cluster.CopyWriting })
-	if p.Interrupt = cancel; phase != cluster.CopyStopping {
+	p.Interrupt = cancel
+	if phase != cluster.CopyStopping {
 		p.Host.Agent.OpenGate("gate")
 	}
 	p.write("first")
@@ -115,7 +116,8 @@ func TestAMoveIsRolledBackAsAWholeFromEachPhase(t *testing.T) {
 		"volume attached":         func(p *pendingMove) { addVolume(p.Host, "third") },
 		"destination lost": func(p *pendingMove) {
 			p.Other.StopAgent()
-			if servertest.PassTime(5 * time.Second); p.Host.Server.Store.State().LookupApp("blog").Stops("web") {
+			servertest.PassTime(5 * time.Second)
+			if p.Host.Server.Store.State().LookupApp("blog").Stops("web") {
 				p.Host.T.Error("web stays stopped while the move waits for its destination")
 			}
 		},
@@ -182,7 +184,8 @@ func TestAMoveTakesAlongAVolumeThatWasNeverUsed(t *testing.T) {
 			p := withTwoVolumes(t)
 			p.Host.Propose(command.Stop{By: control.Platform(), App: "blog"})
 			addVolume(p.Host, "third")
-			if p.start(cluster.CopyPrecopying); used {
+			p.start(cluster.CopyPrecopying)
+			if used {
 				p.Host.Propose(command.Stop{By: control.Platform(), App: "blog", Start: true})
 				p.sources = append(p.sources, &p.Host.AwaitVolume("third", "is used", servertest.InUse).Volume)
 				p.write("last")
@@ -206,7 +209,8 @@ func TestAMoveToAnOlderNodeStopsTheAppFirst(t *testing.T) {
 		p.Other.StartAgent()
 		t.Cleanup(p.Other.StopAgent)
 		servertest.PassTime(5 * time.Second)
-		if p.start(cluster.CopyStopping); p.Other.Agent.Disk.Read(p.Target.ID) != "" {
+		p.start(cluster.CopyStopping)
+		if p.Other.Agent.Disk.Read(p.Target.ID) != "" {
 			t.Error("the copy has begun while the replica runs")
 		}
 		p.write("last")

@@ -63,7 +63,8 @@ func (b *bench) Timeouts() (present, calm time.Duration) { return time.Second, t
 
 func (b *bench) Read(context.Context) (st *cluster.State, err error) {
 	b.with(func() {
-		if st = b.state; b.deposed {
+		st = b.state
+		if b.deposed {
 			err = errors.New("not the leader")
 		}
 	})
@@ -75,7 +76,8 @@ func (b *bench) Propose(_ context.Context, c command.Command) (command.Outcome, 
 		move := c.(command.MovePair)
 		found, _ := b.state.App("db")
 		app, d := *found, b.state.Draft(b.state.Index()+1)
-		if app.Pair = app.Pair.Moved(move.Phase, move.At, 0); move.Phase == cluster.PairPromoting {
+		app.Pair = app.Pair.Moved(move.Phase, move.At, 0)
+		if move.Phase == cluster.PairPromoting {
 			app.Pair = nil // the test ends here
 		}
 		d.PutApp(app)

@@ -27,7 +27,8 @@ func kept(all []Backup, now time.Time) (stay []Backup) {
 	for i, b := range slices.Backward(all) {
 		date := b.At.Truncate(day)
 		daily := !days[date] && (len(days) < int(cluster.BackupsKept/day) || now.Sub(b.correctedAt()) <= cluster.BackupsKept)
-		if days[date] = true; daily || i >= len(all)-keptNewest || now.Sub(b.At).Abs() < pruneAge {
+		days[date] = true
+		if daily || i >= len(all)-keptNewest || now.Sub(b.At).Abs() < pruneAge {
 			stay = append(stay, b)
 		}
 	}

@@ -32,7 +32,8 @@ func (m *copyTracker) copying(app cluster.AppName, name cluster.VolumeName) (don
 	return func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		if m.copies[target]--; m.copies[target] == 0 {
+		m.copies[target]--
+		if m.copies[target] == 0 {
 			delete(m.copies, target)
 		}
 	}

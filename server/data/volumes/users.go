@@ -92,7 +92,8 @@ func (m *Manager) awaitUnused(ctx context.Context, r *control.Report, v *cluster
 		if source == nil {
 			return nil
 		}
-		if slices.Sort(users); !reported {
+		slices.Sort(users)
+		if !reported {
 			r.Step("Stopping %s", strings.Join(slices.Compact(users), ", "))
 		}
 		if err := m.CheckConnected(st, v.Node, source); err != nil {

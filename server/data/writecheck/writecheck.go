@@ -63,8 +63,11 @@ func (r *Results) Watch(ctx context.Context, state func() *cluster.State, name c
 			if result.Disk == failover.DiskOK {
 				delay = interval
 			}
-		} else if failures++; failures < failuresToReport {
-			result.Error = ""
+		} else {
+			failures++
+			if failures < failuresToReport {
+				result.Error = ""
+			}
 		}
 		if container != "" {
 			r.of.Store(container, result)

@@ -48,14 +48,17 @@ func TestResultsFollowTheTestWrites(t *testing.T) {
 					}
 					return c.code, "why", nil
 				})
-			if synctest.Wait(); results.Of(&member).Error != "" {
+			synctest.Wait()
+			if results.Of(&member).Error != "" {
 				t.Errorf("%s: one failure is reported", name)
 			}
-			if time.Sleep(time.Minute); results.Of(&member) != c.want {
+			time.Sleep(time.Minute)
+			if results.Of(&member) != c.want {
 				t.Errorf("%s: got %+v, want %+v", name, results.Of(&member), c.want)
 			}
 			mended.Store(true)
-			if time.Sleep(time.Minute); results.Of(&member).Error != "" {
+			time.Sleep(time.Minute)
+			if results.Of(&member).Error != "" {
 				t.Errorf("%s: the error stays", name)
 			}
 		})

@@ -39,7 +39,8 @@ func (q *queue) request(t *ticket, nodes []cluster.NodeID) cluster.NodeID {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if !slices.Equal(t.build.Nodes, nodes) {
-		if t.build.Nodes = nodes; !slices.Contains(nodes, t.build.Node) {
+		t.build.Nodes = nodes
+		if !slices.Contains(nodes, t.build.Node) {
 			t.build.Node = ""
 		}
 		q.dispatch()

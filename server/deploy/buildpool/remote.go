@@ -150,7 +150,8 @@ func (a *attempt) finish(ctx context.Context) (*builder.Result, error) {
 func (a *attempt) follow(ctx context.Context) (end worker.End, err error) {
 	for position, heard := 0, time.Now(); ; {
 		err := a.worker.Follow(ctx, a.id, position, func(e worker.Event) error {
-			if heard = time.Now(); e.Pulse {
+			heard = time.Now()
+			if e.Pulse {
 				return nil
 			}
 			if e.End != nil {

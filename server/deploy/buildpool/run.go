@@ -57,7 +57,8 @@ func (r *run) build(ctx context.Context) (*builder.Result, error) {
 		if node == "" {
 			var err error
 			began := time.Now()
-			if node, err = r.place(ctx, t); r.job.Waited != nil && !r.further {
+			node, err = r.place(ctx, t)
+			if r.job.Waited != nil && !r.further {
 				r.job.Waited(time.Since(began))
 			}
 			if err != nil {
@@ -70,7 +71,8 @@ func (r *run) build(ctx context.Context) (*builder.Result, error) {
 		if err != nil && ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
-		if r.queue.vacate(t); errors.Is(err, errNotRunning) {
+		r.queue.vacate(t)
+		if errors.Is(err, errNotRunning) {
 			continue
 		} else if !ofNode {
 			return result, err
@@ -100,7 +102,8 @@ func (r *run) queued(st *cluster.State) scheduler.QueuedBuild {
 	for _, name := range slices.Compact([]cluster.AppName{app.Name, root.Name}) {
 		for _, earlier := range slices.Backward(slices.Collect(st.Builds(name))) {
 			for _, x := range earlier.Builders {
-				if b.Cached = append(b.Cached, x.Node); earlier.ID == r.job.ID && earlier.Resumes > 0 && x.Arch == r.arch {
+				b.Cached = append(b.Cached, x.Node)
+				if earlier.ID == r.job.ID && earlier.Resumes > 0 && x.Arch == r.arch {
 					b.Node = x.Node
 				}
 			}

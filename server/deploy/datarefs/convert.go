@@ -94,7 +94,8 @@ func (t *target) findLogins(text string) (found []cluster.LinkReference) {
 		}
 		at, around := 0, strings.Split(text, l.password)
 		for _, before := range around[:len(around)-1] {
-			if at += len(before); strings.HasSuffix(before, l.user+":") {
+			at += len(before)
+			if strings.HasSuffix(before, l.user+":") {
 				mark(cluster.PartUser, at-len(l.user)-1, len(l.user))
 			}
 			mark(cluster.PartPassword, at, len(l.password))

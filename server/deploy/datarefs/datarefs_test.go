@@ -88,7 +88,8 @@ func TestALoginInSeparateVariablesDoesNotReturnInPart(t *testing.T) {
 	for key := range now {
 		reasons[key] = r.reasonToKeep(key, now[key], then[key])
 	}
-	if r.keepTogether(reasons, now, then); reasons["PGUSER"] == "" || reasons["PGPASSWORD"] == "" || reasons["MODE"] != "" {
+	r.keepTogether(reasons, now, then)
+	if reasons["PGUSER"] == "" || reasons["PGPASSWORD"] == "" || reasons["MODE"] != "" {
 		t.Errorf("the reasons are %q", reasons)
 	}
 }

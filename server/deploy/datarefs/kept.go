@@ -125,7 +125,8 @@ func (r *Resolver) keepTogether(reasons map[string]string, now, then Values) {
 			with = cmp.Or(with, stays[host])
 		}
 		for _, host := range then[key].hosts() {
-			if with = cmp.Or(with, left[host]); !now[key].Uses(host) {
+			with = cmp.Or(with, left[host])
+			if !now[key].Uses(host) {
 				with = cmp.Or(with, replaced[host])
 			}
 		}

@@ -105,11 +105,13 @@ func (t *target) resolveFor(l login, database string, part cluster.Part) piece {
 	p := piece{to: cluster.LinkPart{Host: a.Host, Database: database, Part: part}}
 	switch part {
 	case cluster.PartURL, cluster.PartDirectURL:
-		if p.text = t.recipe.URLAt(t.process, a); t.pooled && part == cluster.PartURL {
+		p.text = t.recipe.URLAt(t.process, a)
+		if t.pooled && part == cluster.PartURL {
 			p.text = t.recipe.PooledURL(p.text, a.Host)
 		}
 	case cluster.PartPort, cluster.PartDirectPort:
-		if p.text = cluster.Redacted(strconv.Itoa(t.recipe.Port)); t.pooled && part == cluster.PartPort {
+		p.text = cluster.Redacted(strconv.Itoa(t.recipe.Port))
+		if t.pooled && part == cluster.PartPort {
 			p.text = cluster.Redacted(strconv.Itoa(services.PoolPort))
 		}
 	case cluster.PartHost:

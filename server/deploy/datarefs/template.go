@@ -79,7 +79,8 @@ func (p parser) template(key string) (v Value, err error) {
 		if err != nil {
 			return v, err
 		}
-		if v.add(ref); ref.to.Part == "" {
+		v.add(ref)
+		if ref.to.Part == "" {
 			v.stored.Refers = append(v.stored.Refers, name)
 		} else if i-len(v.stored.Refers) >= cluster.MaxLinkReferences {
 			return v, invalidTemplate(key).Because("it has more than %d references to databases", cluster.MaxLinkReferences)

@@ -142,7 +142,8 @@ func choose(st *cluster.State, app *cluster.App, check *cluster.ImageCheck) (nex
 		if c.Name == check.Image {
 			c.Name = fmt.Sprintf("%s@%.19s", c.Name, c.Digest)
 		}
-		if rejected = append(rejected, c.Name); !failed {
+		rejected = append(rejected, c.Name)
+		if !failed {
 			break
 		}
 	}
@@ -316,7 +317,8 @@ func describe(st *cluster.State, app *cluster.App, now time.Time) api.ImageStatu
 	if c := u.Check; c != nil && c.Image == s.Image {
 		s.CheckedAt, s.Error, s.Newest, s.UnknownDigest = c.At, c.Error, c.Newest, runningDigest(st, app) == ""
 		s.Stale = s.Stale && now.Sub(c.At) > freshTime && !now.Before(c.RetryAt)
-		if s.Available, s.Rejected = choose(st, app, c); s.Policy == cluster.UpdatesDigest && s.Newest == "" && len(c.Patches) > 0 {
+		s.Available, s.Rejected = choose(st, app, c)
+		if s.Policy == cluster.UpdatesDigest && s.Newest == "" && len(c.Patches) > 0 {
 			s.Newest = c.Patches[0].Name
 		}
 	}

@@ -36,7 +36,8 @@ func workOf(st *cluster.State, app *cluster.App) (w work, ok bool) {
 	if app.Updates == nil {
 		return w, false
 	}
-	if w.app, w.unit = app.Name, "app "+string(app.Identity()); app.Project != nil {
+	w.app, w.unit = app.Name, "app "+string(app.Identity())
+	if app.Project != nil {
 		w.unit = "project " + string(app.Project.Name)
 	}
 	w.at, ok = dueAt(st, app)

@@ -175,7 +175,8 @@ func (m *Manager) check(ctx context.Context, app *cluster.App, image string) clu
 	defer cancel()
 	found, err := m.lookUp(ctx, app, image)
 	now := time.Now().UTC()
-	if found.At = now; err == nil {
+	found.At = now
+	if err == nil {
 		return found
 	}
 	kept := cluster.ImageCheck{Image: image}

@@ -171,7 +171,8 @@ func (m *Manager) backUp(ctx context.Context, r *control.Report, id cluster.AppI
 		}
 		r.Step("Backing up volume %s of %s", v.Name, v.App)
 		_, err = m.config.BackUp(ctx, v.App, v.Name, api.BackUp{Action: api.BackUpNow}, nil)
-		if saved[v.ID] = err == nil; err == nil {
+		saved[v.ID] = err == nil
+		if err == nil {
 			continue
 		}
 		if time.Since(began) > backupRetryTime || wait.Sleep(ctx, failurePause) != nil {

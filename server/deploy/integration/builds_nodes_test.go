@@ -205,7 +205,8 @@ func TestTheNextLeaderDoesNotDeployWhatIsNoLongerWanted(t *testing.T) {
 			servertest.PassTime(time.Second)
 			b.stepDown()
 			b.onlyBuild()
-			if servertest.PassTime(time.Second); b.Group[0].Images.SlowEnded.Load() != 1 {
+			servertest.PassTime(time.Second)
+			if b.Group[0].Images.SlowEnded.Load() != 1 {
 				t.Error("the build still takes a slot on its node")
 			}
 			servertest.PassTime(servertest.SlowBuildTime)

@@ -17,7 +17,8 @@ func TestANewAppKeepsThePortOnWhichItListens(t *testing.T) {
 	for _, name := range []string{"stateless", "with a volume"} {
 		servertest.RunInBubble(t, name, func(t *testing.T) {
 			h, began := servertest.NewHost(t), time.Now()
-			if h.CreateApp("blog"); name != "stateless" {
+			h.CreateApp("blog")
+			if name != "stateless" {
 				if err := errors.Join(servertest.ErrorOf(h.Client.CreateVolume(t.Context(), "blog", api.CreateVolume{Name: "data"})),
 					servertest.ErrorOf(h.Client.AttachVolume(t.Context(), "blog", "data", api.AttachVolume{Path: "/data"}))); err != nil {
 					t.Fatal(err)
@@ -43,7 +44,8 @@ func TestAPortIsAdoptedAgainAfterAFailedFirstDeployment(t *testing.T) {
 			h.Agent.Crashing = []string{"blog v1"}
 		})
 		_, progress, err := h.Deploy("blog", servertest.Procfile("web: listen 3000\n"))
-		if servertest.WantText(t, progress.String(), "paas uses port 3000"); err == nil {
+		servertest.WantText(t, progress.String(), "paas uses port 3000")
+		if err == nil {
 			t.Fatal("the first deployment has succeeded")
 		}
 		if r, _ := h.Server.Store.State().Release("blog", 1); r.Processes["web"].Port != 3000 {

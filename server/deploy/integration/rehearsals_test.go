@@ -211,7 +211,8 @@ func TestTheGateOfAServiceCoversEachNewMigration(t *testing.T) {
 				h.Images.BaseFor(builder.Request{Renew: time.Now()}) // the next image has another digest
 			}
 			err := h.ApplySteps(h.Translate(strings.Replace(gatedFile, old, next, 1)), 1000)
-			if h.WantError(err, cluster.KindRolloutFailed, "in the rehearsal"); h.LatestOf("shop-web") != 2 {
+			h.WantError(err, cluster.KindRolloutFailed, "in the rehearsal")
+			if h.LatestOf("shop-web") != 2 {
 				t.Fatalf("%s was released", next)
 			}
 		}
@@ -236,7 +237,8 @@ services:
 		h := servertest.NewHostWithDatabases(t)
 		h.Apply(file)
 		err := h.ApplySteps(h.Translate(strings.Replace(file, "exit 0", "exit 3", 1)), 1000)
-		if h.WantError(err, cluster.KindRolloutFailed, "in the rehearsal"); h.LatestOf("shop-migrate") != 1 {
+		h.WantError(err, cluster.KindRolloutFailed, "in the rehearsal")
+		if h.LatestOf("shop-migrate") != 1 {
 			t.Error("it was released")
 		}
 	})

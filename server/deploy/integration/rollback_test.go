@@ -25,7 +25,8 @@ func TestARollbackToAnotherExternalDatabaseNeedsAConfirmation(t *testing.T) {
 			t.Errorf("another password is a move: %+v, %v", plan, err)
 		}
 		_, err := h.Client.Rollback(t.Context(), "blog", api.Rollback{To: 1})
-		if controltest.WantError(t, err, cluster.KindConflict, "data_move"); strings.Contains(err.Error(), "example") {
+		controltest.WantError(t, err, cluster.KindConflict, "data_move")
+		if strings.Contains(err.Error(), "example") {
 			t.Errorf("the error shows a value: %v", err)
 		}
 		res, err := h.Client.Rollback(t.Context(), "blog", api.Rollback{To: 1, MoveData: true})
@@ -97,7 +98,8 @@ func TestARollbackCanSkipItsReleaseCommand(t *testing.T) {
 			res, err := h.Client.Rollback(t.Context(), "blog", api.Rollback{SkipReleaseCommand: skip})
 			h.Change(res, err)
 			x, err := h.Server.Store.State().Deployment(res.Deployment)
-			if h.Must(err); x.CommandAt.IsZero() != skip {
+			h.Must(err)
+			if x.CommandAt.IsZero() != skip {
 				t.Errorf("skip is %v, and the command ran at %v", skip, x.CommandAt)
 			}
 		}

@@ -27,7 +27,8 @@ func TestOnlyJavaAppsWithoutTheirOwnSettingsGetJDBCVariables(t *testing.T) {
 		d := new(cluster.State).Draft(1)
 		d.PutSettings(cluster.Settings{FeatureLevel: c.level})
 		made := &builder.Result{Method: c.method}
-		if addJDBCDefault(d.State(), control.NewReport(nil), &c.app, made); made.Env[jdbc.Source] != c.want {
+		addJDBCDefault(d.State(), control.NewReport(nil), &c.app, made)
+		if made.Env[jdbc.Source] != c.want {
 			t.Errorf("%s: got %q", name, made.Env[jdbc.Source].Reveal())
 		}
 	}

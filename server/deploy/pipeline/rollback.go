@@ -67,7 +67,8 @@ func (s *service) planRollback(
 	if f := change.Fix; f != nil && f.Settings.Except(old.Declared(f.Type)) != f.Settings {
 		p.Warnings = append(p.Warnings, diagnosis.SourceOverrides)
 	}
-	if p.Kept = kept; !in.Again && app.Service == nil {
+	p.Kept = kept
+	if !in.Again && app.Service == nil {
 		p.Warnings = append(p.Warnings, releaseplan.KeptSizes(old.Processes, next.Processes)...)
 	}
 	p.Changes = s.withoutEqualValues(p.Changes, app, app.Config, next.Config)

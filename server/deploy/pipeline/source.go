@@ -102,7 +102,8 @@ func (p Pipeline) BuildArtifact(ctx context.Context, s *deploy.Session, src Sour
 	embedded := embeddedValues(req.Config, made.Args, made.Bundled)
 	for _, arg := range cmp.Or(req.Service, &builder.Service{}).Addressed { // they tie the image to its project
 		embedded = cluster.CloneConfig(embedded)
-		if embedded[arg] = cluster.Redacted(req.Service.Args[arg]); !slices.Contains(made.Args, arg) {
+		embedded[arg] = cluster.Redacted(req.Service.Args[arg])
+		if !slices.Contains(made.Args, arg) {
 			made.Args = append(slices.Clone(made.Args), arg)
 		}
 	}

@@ -174,7 +174,8 @@ func (r *Reader) send(ctx context.Context, method string, to *url.URL, authoriza
 	if err != nil {
 		return nil, nil, err
 	}
-	if req.Header.Set("Accept", manifestTypes+", application/json"); authorization != "" {
+	req.Header.Set("Accept", manifestTypes+", application/json")
+	if authorization != "" {
 		req.Header.Set("Authorization", authorization)
 	}
 	res, err := r.client.Do(req)
@@ -210,7 +211,8 @@ func (r *Reader) authorize(ctx context.Context, challenge string) error {
 		return errors.New("the registry names no valid token server")
 	}
 	query := realm.Query()
-	if query.Set("scope", "repository:"+r.path+":pull"); parameters["service"] != "" {
+	query.Set("scope", "repository:"+r.path+":pull")
+	if parameters["service"] != "" {
 		query.Set("service", parameters["service"])
 	}
 	realm.RawQuery = query.Encode()

@@ -105,7 +105,8 @@ func (r *run) createCopy(ctx context.Context, c *databaseCopy) error {
 	if err != nil {
 		return err
 	}
-	if c.name = name; !restored {
+	c.name = name
+	if !restored {
 		r.report.Line(fmt.Sprintf("%s is a cache, so its copy is empty", c.original.Name))
 	} else {
 		r.report.Line(fmt.Sprintf("restored %s in %s", c.original.Name, format.Elapsed(time.Since(began))))

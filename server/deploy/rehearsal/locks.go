@@ -94,7 +94,8 @@ func (r *run) watchLocks(ctx context.Context, c databaseCopy, work func(context.
 		return refused().Because("the locks in the copy of %s were not measured: %s", c.original.Name, control.FailureText(err)).
 			WithHint("try again")
 	}
-	if r.reportLocks(c, locks); interrupted != nil {
+	r.reportLocks(c, locks)
+	if interrupted != nil {
 		r.report.Line("the migration was stopped early, so a lock may last longer")
 		return cmp.Or[error](r.checkLocks(), refused().Because("the end of a lock was reported too late").WithHint("try again"))
 	}
@@ -142,7 +143,8 @@ func longestLocks(output io.Reader, sampled func(lockSample)) (locks []api.Table
 	names, since := map[string]string{}, map[heldLock]int64{}
 	longest := map[bool]api.TableLock{} // by TableLock.Exclusive
 	lines := bufio.NewScanner(output)
-	for lines.Buffer(nil, maxSampleBytes); lines.Scan(); {
+	lines.Buffer(nil, maxSampleBytes)
+	for lines.Scan() {
 		if rest, ok := strings.CutPrefix(lines.Text(), "table "); ok {
 			id, name, _ := strings.Cut(rest, " ")
 			names[id] = format.OneLine(name)

@@ -63,7 +63,8 @@ func (r *run) reportLostRows(ctx context.Context) {
 		r.report.Step("Counting the rows in the copy of %s", c.Of)
 		if after := r.rowsOf(ctx, c); after != nil {
 			lost := c.rows.losses(c.Of, after)
-			if all = append(all, lost...); len(lost) == 0 {
+			all = append(all, lost...)
+			if len(lost) == 0 {
 				r.report.Line("no table has fewer rows")
 			}
 			for _, l := range lost {

@@ -37,7 +37,8 @@ func TestTheResultNamesTheTablesThatLostRows(t *testing.T) {
 			copies: []databaseCopy{{Copy: tempcopy.Copy{Of: "db", Service: &cluster.Service{Kind: "mysql"}}}}}
 		r.countRows(t.Context())
 		r.config.Databases = after
-		if r.reportLostRows(t.Context()); r.result.Summary() != "the rehearsal passed"+want {
+		r.reportLostRows(t.Context())
+		if r.result.Summary() != "the rehearsal passed"+want {
 			t.Errorf("%q: %s", after.output, r.result.Summary())
 		}
 	}
@@ -57,7 +58,8 @@ func FuzzParseRows(f *testing.F) {
 func TestTheDocumentsOfMongoDBAreCounted(t *testing.T) {
 	r := &run{Manager: New(nil, Config{Databases: countedRows{output: "rows 3 users\n"}}), report: control.NewReport(nil),
 		copies: []databaseCopy{{Copy: tempcopy.Copy{Of: "db", Service: &cluster.Service{Kind: "mongodb"}}}}}
-	if r.countRows(t.Context()); r.copies[0].rows["users"] != 3 {
+	r.countRows(t.Context())
+	if r.copies[0].rows["users"] != 3 {
 		t.Errorf("the counts are %v", r.copies[0].rows)
 	}
 }

@@ -22,7 +22,8 @@ func Architectures(st *cluster.State, app *cluster.App) []string {
 		rank[r.Image.Arch] = 1
 	}
 	for _, n := range VolumeNodes(st, app.Name) {
-		if rank[n.Arch] = 2; n.Reserved() { // the volume keeps its replica there
+		rank[n.Arch] = 2
+		if n.Reserved() { // the volume keeps its replica there
 			count[n.Arch]++
 		}
 	}

@@ -15,7 +15,8 @@ import (
 
 // JobCommand validates a change of a job, and returns its command without By.
 func JobCommand(app cluster.AppName, in api.JobChange) (c command.SetJob, err error) {
-	if c.App, c.Name = app, in.Name; in.Set != nil {
+	c.App, c.Name = app, in.Name
+	if in.Set != nil {
 		c.Job, err = manualJob(*in.Set)
 	}
 	if err != nil {

@@ -100,7 +100,8 @@ func SeedWarnings(running *cluster.Release, mounts []Mount, all []api.PlanChange
 			if c.Subject != "files" || seen[c.Op] || !running.Declaration.Container().Seeds(m.Path) || !cluster.WithinPath(c.Text, m.Path) {
 				continue
 			}
-			if seen[c.Op] = true; c.Op == api.OpRemove {
+			seen[c.Op] = true
+			if c.Op == api.OpRemove {
 				warnings = append(warnings, "removed files, such as "+c.Text+", stay in volume "+string(m.Volume)+"; paas exec can delete them")
 			} else if c.Op == api.OpChange {
 				warnings = append(warnings, "files in volume "+string(m.Volume)+", such as "+c.Text+", are updated unless the app has changed them")

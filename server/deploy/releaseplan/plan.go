@@ -83,12 +83,14 @@ func PlanRelease(st *cluster.State, app *cluster.App, a Artifact, o Overrides) (
 
 // adapt returns the settings of a source as they apply to the app and the cluster.
 func (p *Plan) adapt(st *cluster.State, app *cluster.App, made builder.Result, o Overrides) *builder.Result {
-	if made.Processes = cluster.CloneConfig(made.Processes); o.Declaration != nil {
+	made.Processes = cluster.CloneConfig(made.Processes)
+	if o.Declaration != nil {
 		if o.IfLatest == nil && len(made.Processes) > 1 {
 			p.warn("the app is a Compose service, so its file defines its processes; the others of the source are ignored")
 		}
 		current := currentRelease(st, app)
-		if declare(st, o.Declaration, current, &made); o.Declaration == current.Declaration {
+		declare(st, o.Declaration, current, &made)
+		if o.Declaration == current.Declaration {
 			made.Declared = nil // only an apply of the file replaces what a command has set
 		}
 	} else if st.IsElastic(app) {

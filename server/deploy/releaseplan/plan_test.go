@@ -68,7 +68,8 @@ func TestImagesAreChosenForTheNodesThatRunThem(t *testing.T) {
 	wantWarnings(t, architectureWarnings(d.State(), made).Lines())
 	intel, arm := cluster.Image{Digest: "1", Arch: "amd64"}, cluster.Image{Digest: "2", Arch: "arm64"}
 	made = &builder.Result{Image: intel}
-	if keepVariants(made, &cluster.Release{Image: arm, Variants: []cluster.Image{intel}}); !slices.Equal(made.Variants, []cluster.Image{arm}) {
+	keepVariants(made, &cluster.Release{Image: arm, Variants: []cluster.Image{intel}})
+	if !slices.Equal(made.Variants, []cluster.Image{arm}) {
 		t.Errorf("after a failed pull for arm64: %+v", made.Variants)
 	}
 	wantWarnings(t, architectureWarnings(d.State(), &builder.Result{Method: "node", Image: cluster.Image{Arch: "amd64"}}).Lines(),

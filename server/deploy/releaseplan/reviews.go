@@ -23,7 +23,8 @@ func reviewDeclaration(st *cluster.State, app *cluster.App) *cluster.Declaration
 			p.Container.ReadOnlyMounts, p.Container.SeededMounts = nil, nil
 		}
 		if !app.Child.Trusted {
-			if p.Command, p.KeepEntrypoint = nil, false; len(p.Check.Command) > 0 {
+			p.Command, p.KeepEntrypoint = nil, false
+			if len(p.Check.Command) > 0 {
 				p.Check = cluster.Check{Kind: cluster.CheckImage}
 			}
 		}

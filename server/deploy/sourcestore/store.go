@@ -220,7 +220,8 @@ func (s *Store) clean(ctx context.Context) error {
 		if !time.Now().Before(sweepAt) {
 			strays, sweepAt = s.sweep(named, strays), time.Now().Add(sweepInterval)
 		}
-		if seen = st; s.AwaitChange(ctx, st, time.Until(sweepAt)) != nil {
+		seen = st
+		if s.AwaitChange(ctx, st, time.Until(sweepAt)) != nil {
 			return nil
 		}
 	}

@@ -164,7 +164,8 @@ func (m *Manager) request(ctx context.Context, method, node string) (*api.DiskUs
 			WithFix("check the node and its Docker Engine", "paas nodes info %s", n.Name)
 	}
 	m.addOffered(ctx, n.ID, usage)
-	if usage.Node = n.Name; usage.Space == nil {
+	usage.Node = n.Name
+	if usage.Space == nil {
 		usage.Space = m.config.Spaces(n.ID)
 	}
 	m.history.add(m.Store.State(), n.ID, usage)

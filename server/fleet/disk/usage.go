@@ -56,7 +56,8 @@ func (m *Manager) measure(ctx context.Context) *api.DiskUsage {
 	owned.logs, logsErr = m.logSizes(ctx, usage.Uses[0].Bytes)
 	if m.config.Engine != nil {
 		e, err := m.engineUsage(ctx)
-		if usage.Problem = control.FailureText(err); err == nil {
+		usage.Problem = control.FailureText(err)
+		if err == nil {
 			owned.engine = e
 			usage.Uses = append(usage.Uses,
 				api.DiskUse{Kind: "Docker images", Bytes: e.ImageBytes, Cleanup: "--free, for those of earlier releases"},

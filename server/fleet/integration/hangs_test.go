@@ -74,7 +74,8 @@ func TestAHungServiceIsNotRestartedWhileItsDependencyIsDown(t *testing.T) {
 			time.Sleep(45 * time.Second)
 			synctest.Wait()
 			a, err := h.Server.Store.State().Allocation(id)
-			if h.Must(err); !a.Hung() || a.Hang.Database != want || a.Hang.Restart != (want == "") {
+			h.Must(err)
+			if !a.Hung() || a.Hang.Database != want || a.Hang.Restart != (want == "") {
 				t.Errorf("the hang is %+v", a.Hang)
 			}
 		})

@@ -115,7 +115,8 @@ func (c *Client) memberAccess(ctx context.Context, pr PullRequest) (Access, erro
 	}
 	instance := c.above(2) // projects/PATH
 	var user struct{ Bot bool }
-	if _, err = instance.do(ctx, http.MethodGet, fmt.Sprintf("/users/%d", pr.AuthorID), nil, &user); user.Bot {
+	_, err = instance.do(ctx, http.MethodGet, fmt.Sprintf("/users/%d", pr.AuthorID), nil, &user)
+	if user.Bot {
 		return AccessBot, err
 	}
 	return AccessWrite, err

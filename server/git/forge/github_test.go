@@ -84,7 +84,8 @@ func TestARateLimitPausesItsCredential(t *testing.T) {
 			if !sends("two") || sends("one") {
 				t.Errorf("%v: exactly the limited token must be paused", header)
 			}
-			if time.Sleep(time.Second); !sends("one") {
+			time.Sleep(time.Second)
+			if !sends("one") {
 				t.Errorf("%v: still paused after %s", header, pause)
 			}
 		})
@@ -96,7 +97,8 @@ func TestRepeatedRequestsOfATokenAreConditional(t *testing.T) {
 	quota := new(forge.Quota)
 	for _, token := range []cluster.Redacted{"one", "one", "two"} {
 		check(t, clientOf(t, token, func(w http.ResponseWriter, r *http.Request) {
-			if conditions = append(conditions, r.Header.Get("If-None-Match")); r.Header.Get("If-None-Match") != "" {
+			conditions = append(conditions, r.Header.Get("If-None-Match"))
+			if r.Header.Get("If-None-Match") != "" {
 				w.WriteHeader(http.StatusNotModified)
 				return
 			}

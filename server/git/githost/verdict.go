@@ -209,7 +209,8 @@ func parsePushOptions(app cluster.AppName, options []string) (deployOptions, *cl
 				err = cluster.Invalid("push_option", "push option verbose takes no value").WithHint("use: git push -o verbose paas main")
 			}
 		case "no-test":
-			if w.noTest = true; option != key {
+			w.noTest = true
+			if option != key {
 				err = cluster.Invalid("push_option", "push option no-test takes no value").WithHint("use: git push -o no-test paas main")
 			}
 		default:

@@ -38,7 +38,8 @@ func (l *limiter) release(name string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.total--
-	if l.each[name]--; l.each[name] == 0 {
+	l.each[name]--
+	if l.each[name] == 0 {
 		delete(l.each, name)
 	}
 }
@@ -72,7 +73,8 @@ func (t *idleTimer) pause() (resume func()) {
 	return func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		if t.running--; t.running == 0 {
+		t.running--
+		if t.running == 0 {
 			t.timer.Reset(idleTimeout)
 		}
 	}

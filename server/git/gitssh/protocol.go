@@ -55,7 +55,8 @@ func readRequest(r io.Reader) ([]byte, error) {
 		case err != nil:
 			return nil, err
 		}
-		if request = append(request, p...); p == flush {
+		request = append(request, p...)
+		if p == flush {
 			return request, nil
 		}
 	}

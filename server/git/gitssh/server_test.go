@@ -124,7 +124,8 @@ func TestHandshakesAreLimitedInNumberAndTime(t *testing.T) {
 			t.Fatalf("silent connections still block: %v", err)
 		}
 		began := time.Now()
-		if _ = client.Wait(); time.Since(began) != idleTimeout {
+		_ = client.Wait()
+		if time.Since(began) != idleTimeout {
 			t.Errorf("an idle connection was closed after %s", time.Since(began))
 		}
 	})
@@ -179,7 +180,8 @@ func TestHangingUpCancelsThePush(t *testing.T) {
 		})).push()
 		synctest.Wait()
 		_ = s.Close()
-		if synctest.Wait(); !canceled {
+		synctest.Wait()
+		if !canceled {
 			t.Error("the request is still running")
 		}
 	})

@@ -238,7 +238,8 @@ func TestACheckSeesThatAHeldCommitWasDeployedByHand(t *testing.T) {
 	if last := status.Source.Last; last.Commit != commit || last.State != cluster.CommitDeployed || last.Release != 2 {
 		t.Errorf("the check returns %+v", last)
 	}
-	if awaitState(cluster.CommitDeployed); h.LatestOf("blog") != 2 {
+	awaitState(cluster.CommitDeployed)
+	if h.LatestOf("blog") != 2 {
 		t.Errorf("blog is at %s", h.LatestOf("blog"))
 	}
 }

@@ -42,7 +42,8 @@ func (m *Manager) verifyAuthors(
 			m.recordVerified(key)
 		case v.temporary() && old != nil && old.Head.Trusted && old.Head.Commit == pr.Commit: // an outage changes nothing
 		default:
-			if head.Trusted = false; m.Store.State().Supports(cluster.LevelReviewAuthors) {
+			head.Trusted = false
+			if m.Store.State().Supports(cluster.LevelReviewAuthors) {
 				head.Unverified = v.reason()
 			}
 			heads[id] = head

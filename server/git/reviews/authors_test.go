@@ -81,13 +81,16 @@ func TestTrustOutlastsAnOutageButNotARevocation(t *testing.T) {
 		b := newBed(t, cluster.ReviewSettings{})
 		trusted := func() bool { return b.Store.State().LookupApp("shop").Reviews.Find("1").Head.Trusted }
 		b.push(1, "aaa", false)
-		if b.change(func() { b.access = verdict{err: &forge.Error{Status: 502}} }); b.timesAsked() != 1 {
+		b.change(func() { b.access = verdict{err: &forge.Error{Status: 502}} })
+		if b.timesAsked() != 1 {
 			t.Errorf("the forge was asked %d times about one commit", b.timesAsked())
 		}
-		if b.pass(readInterval + settled); b.timesAsked() < 2 || !trusted() {
+		b.pass(readInterval + settled)
+		if b.timesAsked() < 2 || !trusted() {
 			t.Errorf("after %d requests during an outage, trusted is %t", b.timesAsked(), trusted())
 		}
-		if b.change(func() { b.access = verdict{access: forge.AccessRead} }); trusted() {
+		b.change(func() { b.access = verdict{access: forge.AccessRead} })
+		if trusted() {
 			t.Error("the author is still trusted")
 		}
 	})

@@ -29,7 +29,8 @@ func (m *Manager) deploy(ctx context.Context, p *parent, r api.ReviewInfo) (clus
 	if err == nil && p.app != nil {
 		result.Skipped, err = skip(ctx, repo, r)
 	}
-	if result.At = time.Now().UTC(); cluster.KindOf(err) == cluster.KindBuildFailed {
+	result.At = time.Now().UTC()
+	if cluster.KindOf(err) == cluster.KindBuildFailed {
 		result.Failure, err = control.ErrorLine(err), nil
 	}
 	if err != nil || result.Skipped || result.Failure != "" {
@@ -40,7 +41,8 @@ func (m *Manager) deploy(ctx context.Context, p *parent, r api.ReviewInfo) (clus
 	} else {
 		result.Build, err = m.deployApp(ctx, p.App, repo, r.Review)
 	}
-	if result.At = time.Now().UTC(); err == nil {
+	result.At = time.Now().UTC()
+	if err == nil {
 		return result, nil
 	}
 	if ctx.Err() != nil || cluster.KindOf(err) == cluster.KindUnavailable {

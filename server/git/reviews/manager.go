@@ -110,7 +110,8 @@ func (m *Manager) Run(ctx context.Context) error {
 func (m *Manager) adjust(ctx context.Context, g *errgroup.Group, d cluster.Diff) {
 	changed := map[cluster.Unit]bool{}
 	for app := range cluster.Versions(d.Apps()) {
-		if changed[cluster.Unit{App: app.Name}] = true; app.Child != nil {
+		changed[cluster.Unit{App: app.Name}] = true
+		if app.Child != nil {
 			changed[cluster.Unit{App: app.Child.Parent}] = true
 		}
 	}

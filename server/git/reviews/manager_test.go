@@ -129,7 +129,8 @@ func (b *bed) want(reviews string, deployed ...string) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if slices.Sort(b.deployed); strings.Join(got, ", ") != reviews || !slices.Equal(b.deployed, deployed) {
+	slices.Sort(b.deployed)
+	if strings.Join(got, ", ") != reviews || !slices.Equal(b.deployed, deployed) {
 		b.t.Fatalf("reviews %q with deployments %q, want %q with %q", got, b.deployed, reviews, deployed)
 	}
 	b.deployed = nil
@@ -187,7 +188,8 @@ func (b *bed) Refs(context.Context) (refs map[string]string, err error) {
 func (b *bed) PullRequests(context.Context) (all []forge.PullRequest, err error) {
 	var unsupported error
 	err = b.use(func() {
-		if all = slices.Collect(maps.Values(b.pulls)); b.plain {
+		all = slices.Collect(maps.Values(b.pulls))
+		if b.plain {
 			all, unsupported = nil, errors.ErrUnsupported
 		}
 	})
@@ -236,7 +238,8 @@ func TestLifeOfAPullRequest(t *testing.T) {
 		b.want("12 live shop-pr-12", "shop-pr-12 ccc")
 		b.wantStatus("ccc", forge.Success)
 		index := b.Store.State().Index()
-		if b.pass(readInterval); b.Store.State().Index() != index {
+		b.pass(readInterval)
+		if b.Store.State().Index() != index {
 			t.Error("the state changed without news")
 		}
 		if app, _ := b.Store.State().App("shop"); strings.ContainsAny(app.Reviews.Open[0].Head.Title, "\x1b\n") {

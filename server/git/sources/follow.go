@@ -154,7 +154,8 @@ func (m *Manager) check(ctx context.Context, o *owner, remote *Remote) (branch, 
 		if err == nil && a.Head != commit && a.HookAt.Before(a.CheckedAt) {
 			t.hooked = false // no delivery has announced this commit
 		}
-		if a.CheckedAt = began; err == nil {
+		a.CheckedAt = began
+		if err == nil {
 			a.Branch, a.Head = branch, commit
 		}
 	})

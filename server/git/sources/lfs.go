@@ -49,7 +49,8 @@ func (w *treeWalk) fetchLFS(ctx context.Context, c *clone, commit, prefix string
 	needed := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(pointers)) {
 		f := lfsFile{pointers[name], prefix + name}
-		if w.lfsFiles++; w.lfsFiles > maxLFSFiles || f.Bytes > git.MaxLFSBytes-w.lfsBytes {
+		w.lfsFiles++
+		if w.lfsFiles > maxLFSFiles || f.Bytes > git.MaxLFSBytes-w.lfsBytes {
 			return nil, f.failure().Because("the limits of a build are %d LFS files and %d GiB", maxLFSFiles, git.MaxLFSBytes>>30)
 		}
 		if !needed[f.ID] && !git.HasLFS(c.path, f.ID) {

@@ -214,7 +214,8 @@ func (c *lfsClient) send(ctx context.Context, method string, action lfsAction, b
 		if err != nil || req.URL.Scheme != "https" && req.URL.Scheme != c.home.Scheme {
 			return nil, errors.New("the server refers to a URL that is not valid or does not use HTTPS")
 		}
-		if req.Header = c.header(action, req.URL); body != nil {
+		req.Header = c.header(action, req.URL)
+		if body != nil {
 			req.Header.Set("Accept", lfsMediaType)
 			req.Header.Set("Content-Type", lfsMediaType)
 		}

@@ -104,7 +104,8 @@ func (m *Manager) statusOf(u cluster.Unit, c cluster.SourceCommit) forge.Status 
 	}
 	switch c.State {
 	case cluster.CommitDeployed:
-		if s.State, s.Description = forge.Success, "Applied"; u.App != "" {
+		s.State, s.Description = forge.Success, "Applied"
+		if u.App != "" {
 			s.Description = "Deployed as " + c.Release.String()
 			s = s.At(m.AppURL(m.Store.State(), u.App))
 		}
@@ -117,7 +118,8 @@ func (m *Manager) statusOf(u cluster.Unit, c cluster.SourceCommit) forge.Status 
 	case cluster.CommitBlocked:
 		s.State, s.Description = forge.Failure, "Not deployed: "+c.Reason
 	case cluster.CommitWaiting:
-		if s.State, s.Description = forge.Pending, "Waiting for CI checks"; u.Project != "" {
+		s.State, s.Description = forge.Pending, "Waiting for CI checks"
+		if u.Project != "" {
 			s.Description = "Waiting"
 		}
 	default:

@@ -113,7 +113,8 @@ func (w *treeWalk) visit(ctx context.Context, e *endpoint, commit, prefix string
 		if m.Unused || !overlaps(dir, w.folder) {
 			continue
 		}
-		if w.modules++; w.modules > maxModules || depth == maxModuleDepth {
+		w.modules++
+		if w.modules > maxModules || depth == maxModuleDepth {
 			return moduleError(dir).Because("the limits are %d submodules and %d levels", maxModules, maxModuleDepth)
 		}
 		sub, err := w.moduleEndpoint(e, m.URL)

@@ -26,13 +26,15 @@ func (s *domainService) ListDomains(ctx context.Context, q api.DomainQuery) (p p
 				continue
 			}
 			for _, own := range defaultDomains(st, app) {
-				if d.Domain, d.Default = own, true; !offer() {
+				d.Domain, d.Default = own, true
+				if !offer() {
 					return
 				}
 			}
 		}
 		for custom := range st.Domains() {
-			if d.Domain, d.Default = *custom, false; !offer() {
+			d.Domain, d.Default = *custom, false
+			if !offer() {
 				return
 			}
 		}

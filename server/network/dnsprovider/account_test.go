@@ -141,7 +141,8 @@ func TestRoute53IsAwaitedUntilInSync(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if (&Challenge{progress: progress}).awaitProvider(t.Context()); time.Since(began) != applyTime {
+		(&Challenge{progress: progress}).awaitProvider(t.Context())
+		if time.Since(began) != applyTime {
 			t.Errorf("waited %s, want %s", time.Since(began), applyTime)
 		}
 	})
@@ -156,7 +157,8 @@ func TestRoute53KeyWithoutReadPermissions(t *testing.T) {
 			t.Errorf("done is %t: %v, %v", done, err, again)
 		}
 		_, err = a.Add(t.Context(), f.zone, Record{Name: name, Value: "second"})
-		if wantError(t, err, "allow route53:ListResourceRecordSets"); !slices.Equal(f.values, []string{"first"}) {
+		wantError(t, err, "allow route53:ListResourceRecordSets")
+		if !slices.Equal(f.values, []string{"first"}) {
 			t.Errorf("values: %q", f.values)
 		}
 	})

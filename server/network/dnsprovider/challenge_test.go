@@ -108,7 +108,8 @@ func TestTSIGErrorsAreNamed(t *testing.T) {
 		dns.RcodeBadSig: "BADSIG", dns.RcodeBadTime: "BADTIME"} {
 		server := serveDNS(t, "tcp", func(q, m *dns.Msg) {
 			m.SetTsig(q.IsTsig().Hdr.Name, q.IsTsig().Algorithm, 300, time.Now().Unix())
-			if m.IsTsig().Error = code; code != dns.RcodeSuccess {
+			m.IsTsig().Error = code
+			if code != dns.RcodeSuccess {
 				m.Rcode = dns.RcodeNotAuth
 			}
 		})

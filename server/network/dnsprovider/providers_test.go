@@ -45,7 +45,8 @@ func (f *fakeAPI) cloudflare() {
 	})
 	f.HandleFunc("POST /zones/z1/dns_records", func(w http.ResponseWriter, r *http.Request) {
 		var in struct{ Type, Name, Content string }
-		if _ = json.NewDecoder(r.Body).Decode(&in); in.Type == "TXT" && (in.Name == name || in.Name == f.relative()) {
+		_ = json.NewDecoder(r.Body).Decode(&in)
+		if in.Type == "TXT" && (in.Name == name || in.Name == f.relative()) {
 			f.values = append(f.values, strings.Trim(in.Content, `"`))
 		}
 		reply(w, object{"result": object{"type": in.Type, "name": name, "content": in.Content}})
@@ -66,7 +67,8 @@ func (f *fakeAPI) digitalOcean() {
 	f.HandleFunc("GET /domains/{zone}", f.zoneInPath)
 	f.HandleFunc("POST /domains/{zone}/records", func(_ http.ResponseWriter, r *http.Request) {
 		var in struct{ Type, Name, Data string }
-		if _ = json.NewDecoder(r.Body).Decode(&in); in.Type == "TXT" && in.Name == f.relative() {
+		_ = json.NewDecoder(r.Body).Decode(&in)
+		if in.Type == "TXT" && in.Name == f.relative() {
 			f.values = append(f.values, in.Data)
 		}
 	})

@@ -62,7 +62,8 @@ func targetsOf(st *cluster.State, now time.Time) (t targets, changes time.Time) 
 		case n.Draining:
 			t.draining = append(t.draining, ips...)
 		case now.Sub(n.StateAt).Abs() < stableTime:
-			if t.fresh = append(t.fresh, ips...); changes.IsZero() || stableAt.Before(changes) {
+			t.fresh = append(t.fresh, ips...)
+			if changes.IsZero() || stableAt.Before(changes) {
 				changes = stableAt
 			}
 		default:

@@ -129,9 +129,12 @@ func (k *recordKeeper) visit(ctx context.Context, n name) {
 	v := k.visits[n.host]
 	if err := k.update(limited, n, &v); err == nil {
 		v.failures = 0
-	} else if v.failures++; ctx.Err() == nil {
-		v.zone, v.problem = "", format.Excerpt(err.Error(), 300)
-		k.Log.Warn("DNS records not updated; will retry", "host", string(n.host), "err", err)
+	} else {
+		v.failures++
+		if ctx.Err() == nil {
+			v.zone, v.problem = "", format.Excerpt(err.Error(), 300)
+			k.Log.Warn("DNS records not updated; will retry", "host", string(n.host), "err", err)
+		}
 	}
 	v.at = time.Now()
 	k.visits[n.host] = v

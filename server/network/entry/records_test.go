@@ -36,7 +36,8 @@ type fakeZone struct {
 func (z *fakeZone) request(do func()) error {
 	z.mu.Lock()
 	defer z.mu.Unlock()
-	if z.requests++; z.failure == nil {
+	z.requests++
+	if z.failure == nil {
 		do()
 	}
 	return z.failure
@@ -181,7 +182,8 @@ func TestNewLeaderRemovesAnAddressThatNoNodeHas(t *testing.T) {
 			t.Errorf("%+v", e)
 		}
 		b.locked(func() {
-			if b.failure = nil; b.requests > 100 {
+			b.failure = nil
+			if b.requests > 100 {
 				t.Errorf("%d requests in an hour of failures", b.requests)
 			}
 		})

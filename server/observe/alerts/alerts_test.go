@@ -61,7 +61,8 @@ func wantFiring(t *testing.T, p *control.Plane, after time.Duration, want ...clu
 	for _, a := range Firing(p.Store.State()) {
 		got = append(got, a.Rule)
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		t.Errorf("%v fire, want %v", got, want)
 	}
 }

@@ -75,7 +75,8 @@ func (c *chat) evaluate(t *testing.T) {
 // want delivers what is due, and checks the start of the only message. "" stands for none.
 func (c *chat) want(t *testing.T, start string) (got string) {
 	t.Helper()
-	if deliverDue(t, c.notifier, time.Hour); len(c.texts) > 0 {
+	deliverDue(t, c.notifier, time.Hour)
+	if len(c.texts) > 0 {
 		got = <-c.texts
 	}
 	if !strings.HasPrefix(got, start) || start == "" && got != "" {

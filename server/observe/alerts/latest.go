@@ -14,7 +14,8 @@ import (
 // works it is preferred, because its history survives a change of the leader.
 func (a *Alerter) evaluateLatest(rules []cluster.AlertRule, now time.Time) {
 	before, sets := a.latest, a.metrics.LatestSamples()
-	if a.latest = map[cluster.AlertRule]*ruleHistory{}; len(sets) == 0 {
+	a.latest = map[cluster.AlertRule]*ruleHistory{}
+	if len(sets) == 0 {
 		return
 	}
 	builtIn, queries := cluster.DefaultAlertRules(), map[cluster.AlertRule]*instant.Query{}

@@ -64,7 +64,8 @@ func TestAlertmanagerGetsAlertsEveryMinute(t *testing.T) {
 	want := func(after time.Duration, want string) {
 		t.Helper()
 		got := "nothing"
-		if deliverDue(t, n, after); len(requests) > 0 {
+		deliverDue(t, n, after)
+		if len(requests) > 0 {
 			got = <-requests
 		}
 		if got != want {
@@ -93,7 +94,8 @@ func TestLargeNotificationIsSentInParts(t *testing.T) {
 		ids := make(chan string, 100)
 		n := withTarget(t, cluster.TargetWebhook, func(w http.ResponseWriter, r *http.Request) {
 			var body struct{ Alerts []struct{ ID string } }
-			if _ = json.NewDecoder(r.Body).Decode(&body); len(body.Alerts) > 4 {
+			_ = json.NewDecoder(r.Body).Decode(&body)
+			if len(body.Alerts) > 4 {
 				w.WriteHeader(status)
 				return
 			}
@@ -108,7 +110,8 @@ func TestLargeNotificationIsSentInParts(t *testing.T) {
 		for len(ids) > 0 {
 			got = append(got, <-ids)
 		}
-		if slices.Sort(got); len(got) != 11 || len(slices.Compact(got)) != 11 {
+		slices.Sort(got)
+		if len(got) != 11 || len(slices.Compact(got)) != 11 {
 			t.Errorf("after %d the webhook got %v, want each of 11 alerts once", status, got)
 		}
 	}

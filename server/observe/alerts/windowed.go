@@ -54,7 +54,8 @@ func (a *Alerter) windowedFinding(ctx context.Context, f *scheduler.Finding, now
 	began := time.Now()
 	var series []scheduler.Condition
 	series, h.err = a.conditions(ctx, f.Rule.Query, now, queried, step)
-	if h.tried = now; time.Since(began) >= slowQuery {
+	h.tried = now
+	if time.Since(began) >= slowQuery {
 		h.pausedUntil = now.Add(slowPause)
 	}
 	if h.err != nil {

@@ -155,7 +155,8 @@ func TestSlowTargetDoesNotBlockAdd(t *testing.T) {
 	long[0].Text = strings.Repeat("x", 16<<10)
 	began, added := time.Now(), 0
 	for ; p.State().Lost == 0; added++ {
-		if p.Add(long); added > 2*queueBytes/len(long[0].Text) {
+		p.Add(long)
+		if added > 2*queueBytes/len(long[0].Text) {
 			t.Fatal("the queue has no end")
 		}
 	}

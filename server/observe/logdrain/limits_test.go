@@ -42,7 +42,8 @@ func TestBatchThatAlwaysFailsIsDropped(t *testing.T) {
 			p.Add(lines(0, 1))
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 			defer cancel()
-			if p.Run(ctx); p.State().Lost != c.lost || p.State().Waiting != 1-c.lost {
+			p.Run(ctx)
+			if p.State().Lost != c.lost || p.State().Waiting != 1-c.lost {
 				t.Errorf("%s with %d: %+v", c.scheme, c.status, p.State())
 			}
 		})
@@ -59,7 +60,8 @@ func TestLongLinesAreSplitForSyslog(t *testing.T) {
 		header, joined := syslogHeader(&l)+" ", ""
 		for _, m := range rfc5424(&l) {
 			text, ok := strings.CutPrefix(m, header)
-			if joined += text; !ok || len(m) > maxMessageBytes || !utf8.ValidString(m) {
+			joined += text
+			if !ok || len(m) > maxMessageBytes || !utf8.ValidString(m) {
 				t.Errorf("a message of %d bytes: %.100s", len(m), m)
 			}
 		}

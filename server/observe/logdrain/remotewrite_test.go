@@ -93,7 +93,8 @@ func TestReceiversAreReachedAtAnyPath(t *testing.T) {
 		"/ingest/metrics": "/ingest/metrics", "/wrong": "/right"} {
 		var requests atomic.Int32
 		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if requests.Add(1); r.URL.Path != served {
+			requests.Add(1)
+			if r.URL.Path != served {
 				http.NotFound(w, r)
 			}
 		}))

@@ -124,7 +124,8 @@ func (s *syslog) awaitAck(ctx context.Context) error {
 		}
 		select {
 		case <-s.ended:
-			if looks--; looks == 0 {
+			looks--
+			if looks == 0 {
 				return errTargetEnded
 			}
 		default:

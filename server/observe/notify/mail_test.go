@@ -71,7 +71,8 @@ func (r relay) serve(conn net.Conn, config *tls.Config) string {
 	for reply := "220 here"; ; {
 		verb, arg, _ := strings.Cut(ask(reply), " ")
 		mechanism, initial, _ := strings.Cut(arg, " ")
-		switch reply = "250 ok"; {
+		reply = "250 ok"
+		switch {
 		case closed, verb == "QUIT": // some servers do not reply to QUIT
 			return transcript.String()
 		case (verb == "EHLO" || verb == "HELO") && !strings.Contains(arg, "."):

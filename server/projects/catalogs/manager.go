@@ -165,7 +165,8 @@ func (m *Manager) run(ctx context.Context) error {
 		_ = m.Until(ctx, func(st *cluster.State) (bool, error) { // it fails only when ctx ends
 			n := 0
 			for c := range st.Catalogs() {
-				if n++; pinned[pinOf(c)] == nil {
+				n++
+				if pinned[pinOf(c)] == nil {
 					return true, nil
 				}
 			}

@@ -153,7 +153,8 @@ func (m *Manager) lists(ctx context.Context, only cluster.CatalogName) (all [][]
 			continue
 		}
 		content, problem := m.contentOf(ctx, c, deadline)
-		if missing = cmp.Or(missing, problem); problem == nil {
+		missing = cmp.Or(missing, problem)
+		if problem == nil {
 			all = append(all, content.Templates)
 		}
 	}
@@ -190,7 +191,8 @@ func (m *Manager) Template(ctx context.Context, name string) (*api.Template, err
 	var matches, others []string
 	for _, list := range all {
 		for i := range list {
-			if others = append(others, list[i].BaseName()); list[i].BaseName() == base {
+			others = append(others, list[i].BaseName())
+			if list[i].BaseName() == base {
 				found, matches = &list[i], append(matches, list[i].Name)
 			}
 		}

@@ -87,7 +87,8 @@ func (c *clone) firstCommands(ctx context.Context) (all []command.Command, err e
 		all = append(all, command.CreateProject{By: c.By(ctx), Name: name, Parent: c.source.Root(), Cloning: c.source.Name})
 	}
 	set, err := c.SealChange(name.Key(), c.shared)
-	if maps.DeleteFunc(set, func(key string, _ cluster.Secret) bool { return p.Config[key].Shared != 0 }); len(set) > 0 {
+	maps.DeleteFunc(set, func(key string, _ cluster.Secret) bool { return p.Config[key].Shared != 0 })
+	if len(set) > 0 {
 		all = append(all, command.ChangeProjectConfig{By: c.By(ctx), Project: name, Set: set})
 	}
 	return all, err

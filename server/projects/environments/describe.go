@@ -109,7 +109,8 @@ func cloneName(source cluster.Project, in api.CloneProject) cluster.ProjectName 
 func (c *clone) describeService(s *api.ProjectService) {
 	app := c.members[s.Name]
 	c.project.Revision = max(c.project.Revision, app.Project.Revision)
-	if s.Added, s.Original = app.Project.Adopted, app; s.Database != nil {
+	s.Added, s.Original = app.Project.Adopted, app
+	if s.Database != nil {
 		return
 	}
 	s.Image, s.Declaration, s.Env, s.Files, s.Networks, s.Links = "", nil, nil, nil, nil, nil
@@ -225,14 +226,18 @@ func (c *clone) describeShared(t *translator) error {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		if hasLogin, err := c.hasLogin(c.st, c.source.Name, key, values[key]); err != nil {
 			return err
-		} else if c.perService[key] = hasLogin; hasLogin {
-			c.note("", "the shared variable %s has the login of a database, so each service gets a value of its own", key)
-			continue
+		} else {
+			c.perService[key] = hasLogin
+			if hasLogin {
+				c.note("", "the shared variable %s has the login of a database, so each service gets a value of its own", key)
+				continue
+			}
 		}
 		if !c.copies(t, key, c.source.Config[key], values[key]) {
 			continue
 		}
-		if c.shared.Set[key] = t.translate(values[key]); c.source.Config[key].Refers != nil {
+		c.shared.Set[key] = t.translate(values[key])
+		if c.source.Config[key].Refers != nil {
 			c.shared.Templates = append(c.shared.Templates, key)
 		}
 	}
@@ -357,7 +362,8 @@ func (c *clone) learn(t *translator, app *cluster.App) error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(secrets)) {
-		if t.addSecret(name, secrets[name]); c.namesSecret(name) {
+		t.addSecret(name, secrets[name])
+		if c.namesSecret(name) {
 			v := t.variables[name]
 			v.Value = secrets[name]
 			t.variables[name] = v
@@ -383,7 +389,8 @@ func (c *clone) describeFiles(s *api.ProjectService, t *translator, refs *datare
 		if !derived && !c.takes(f.Path) {
 			continue
 		}
-		if c.matched[f.Path] = true; utf8.ValidString(content.Reveal()) {
+		c.matched[f.Path] = true
+		if utf8.ValidString(content.Reveal()) {
 			content = t.translate(marked)
 		}
 		s.Files = append(s.Files, api.ServiceFile{Path: f.Path, Mode: f.Mode, UID: f.UID, GID: f.GID, Content: []byte(content)})

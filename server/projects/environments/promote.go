@@ -143,7 +143,8 @@ func ofService(err error, in api.PromoteProject, service string) error {
 		return err
 	}
 	named := *e
-	if named.Message = "service " + service + ": " + e.Message; e.Code == "promote_config" {
+	named.Message = "service " + service + ": " + e.Message
+	if e.Code == "promote_config" {
 		return named.WithFix(fmt.Sprintf("deploy the commit to %s instead, or promote it as it is", in.To),
 			"paas promote -p %s %s --anyway", in.From, in.To)
 	}

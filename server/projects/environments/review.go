@@ -91,7 +91,8 @@ func (m *Manager) inherit(ctx context.Context, name cluster.ProjectName) error {
 			return err
 		} else if passed && env.Review.Trusted {
 			change.Inherited = append(change.Inherited, key)
-			if want.Set[key] = values[key]; parent.Config[key].Refers != nil {
+			want.Set[key] = values[key]
+			if parent.Config[key].Refers != nil {
 				want.Templates = append(want.Templates, key)
 			}
 		}
@@ -152,7 +153,8 @@ func (m *Manager) FitReview(ctx context.Context, r *control.Report, p *api.Proje
 		limitService(st, s, originals[s.Name])
 		if s.Database != nil {
 			s.Database.CPUMilli = 0
-			if s.Database.Plan = services.SmallestPlan(s.Database.Kind); copyData || st.LookupApp(s.App) != nil {
+			s.Database.Plan = services.SmallestPlan(s.Database.Kind)
+			if copyData || st.LookupApp(s.App) != nil {
 				s.Database.Plan = "" // that of the backup, or the present one
 			}
 			if recipe, err := services.Find(s.Database.Kind); err == nil { // the apply reports another kind

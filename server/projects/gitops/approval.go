@@ -34,7 +34,8 @@ func (m *Manager) ApplyCommit(ctx context.Context, name cluster.ProjectName, com
 		return nil, command.NoSource(cluster.Unit{Project: name})
 	}
 	err = c.read(ctx, name, p.Source.Files)
-	if out.Revision, out.Uses = c.revision, slices.Sorted(maps.Keys(c.uses)); err != nil {
+	out.Revision, out.Uses = c.revision, slices.Sorted(maps.Keys(c.uses))
+	if err != nil {
 		return out, err
 	}
 	out.Services = c.applied

@@ -31,7 +31,8 @@ func TestAProjectRoleCannotApproveALinkToAnotherApp(t *testing.T) {
 	f.Push(forgetest.Files{"compose.yaml": file + servertest.CommittedDatabase}, cluster.CommitHeld)
 	ann := f.Invite(api.CreateUser{Name: "ann", Projects: map[cluster.ProjectName]cluster.Role{"shop": cluster.RoleDeveloper}})
 	held, err := ann.HeldCommit(t.Context(), "shop")
-	if f.Must(err); len(held.Plan.Refusals) == 0 {
+	f.Must(err)
+	if len(held.Plan.Refusals) == 0 {
 		t.Errorf("the plan has no refusal: %+v", held.Plan)
 	}
 	if err := ann.ApproveCommit(t.Context(), "shop", api.ApproveCommit{ID: held.ID}); err == nil || !servertest.NamesARole.MatchString(err.Error()) {

@@ -72,7 +72,8 @@ func TestAPushToAProjectReleasesOnlyWhatChanged(t *testing.T) {
 	servertest.WantText(t, out, "+ web (app shop-web): create", "3 to create", "web: ", "project shop runs commit")
 	second := c.Commit(map[string]string{"web/new": "1"})
 	servertest.WantText(t, c.Must("push", "paas", "main"), "1 to update", "2 unchanged")
-	if wantReleases(f, 2, 1); h.CurrentRelease("shop-web").Commit != second {
+	wantReleases(f, 2, 1)
+	if h.CurrentRelease("shop-web").Commit != second {
 		t.Errorf("the release is %+v", h.CurrentRelease("shop-web"))
 	}
 	for text, reason := range map[string]string{"": "compose.yaml", "services: {}": "no services",

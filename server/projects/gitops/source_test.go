@@ -27,7 +27,8 @@ func TestAProjectReleasesOnlyWhatACommitChanges(t *testing.T) {
 	t.Parallel()
 	f := servertest.FollowProject(servertest.NewHostWithDatabases(t))
 	last := f.Push(forgetest.Files{"web/new": "1"}, cluster.CommitDeployed)
-	if wantReleases(f, 2, 1); f.CurrentRelease("shop-web").Commit != last.Commit || f.Repo.Status(last.Commit, "paas/project/shop").State != forge.Success {
+	wantReleases(f, 2, 1)
+	if f.CurrentRelease("shop-web").Commit != last.Commit || f.Repo.Status(last.Commit, "paas/project/shop").State != forge.Success {
 		t.Errorf("the release is %+v, and the status %+v", f.CurrentRelease("shop-web"), f.Repo.Status(last.Commit, "paas/project/shop"))
 	}
 	f.Must(f.Share("shop", "GREETING=hi"))
@@ -72,7 +73,8 @@ func TestACommitThatGainsRightsOrRemovesDataWaits(t *testing.T) {
 	wantReleases(f, 1, 1)
 	ann := f.Invite(api.CreateUser{Name: "ann", Projects: map[cluster.ProjectName]cluster.Role{"shop": cluster.RoleDeveloper}})
 	held, err := ann.HeldCommit(ctx, "shop")
-	if f.Must(err); !slices.Equal(held.Reasons, []string{"destroys service db"}) || f.Repo.Status(last.Commit, "paas/project/shop").State != forge.Pending {
+	f.Must(err)
+	if !slices.Equal(held.Reasons, []string{"destroys service db"}) || f.Repo.Status(last.Commit, "paas/project/shop").State != forge.Pending {
 		t.Errorf("%+v", held)
 	}
 	f.WantError(ann.ApproveCommit(ctx, "shop", api.ApproveCommit{ID: held.ID}), cluster.KindInvalid, "operator")

@@ -16,7 +16,8 @@ func TestSharedVariablesFollowARelink(t *testing.T) {
 		h.Must(h.Share("shop", append(parts, "DIRECT_URL="+whole, "LEVEL=info")...))
 		before := h.LatestOf("blog")
 		h.Change(h.Client.Link(ctx, "blog", api.CreateLink{To: "copy", Replace: true}))
-		if h.WantLoginOf("blog", "copy"); h.LatestOf("blog") != before+1 {
+		h.WantLoginOf("blog", "copy")
+		if h.LatestOf("blog") != before+1 {
 			t.Errorf("blog has gone from %s to %s", before, h.LatestOf("blog"))
 		}
 		h.Must(h.Share("shop", "LEVEL=debug"))

@@ -39,7 +39,8 @@ func TestSharingTheSameValueAgainReleasesNothing(t *testing.T) {
 		h := servertest.NewHost(t)
 		h.Apply(twoServices)
 		for range 2 {
-			if h.Must(h.Share("shop", "MODE=fast")); h.LatestOf("shop-a") != 2 || h.LatestOf("shop-b") != 2 {
+			h.Must(h.Share("shop", "MODE=fast"))
+			if h.LatestOf("shop-a") != 2 || h.LatestOf("shop-b") != 2 {
 				t.Errorf("a is at %s and b at %s, want both at v2", h.LatestOf("shop-a"), h.LatestOf("shop-b"))
 			}
 		}
@@ -59,7 +60,8 @@ func TestAnAppThatOverridesASharedVariableIsNamed(t *testing.T) {
 		h.Must(servertest.ErrorOf(h.Client.WatchProjectConfig(t.Context(), "shop", progress.Add)))
 		servertest.WantText(t, progress.String(), "shop-a keeps its own value of MODE; if its Compose file",
 			"shop-b keeps its own value of MODE\n")
-		if h.WantConfig("shop-c", "MODE=shared"); strings.Contains(progress.String(), "shop-c keeps") {
+		h.WantConfig("shop-c", "MODE=shared")
+		if strings.Contains(progress.String(), "shop-c keeps") {
 			t.Errorf("an app without its own value is named:\n%s", progress)
 		}
 	})
@@ -77,7 +79,8 @@ func TestSharingContinuesAfterARestart(t *testing.T) {
 		}
 		h.Restart()
 		h.Must(servertest.ErrorOf(h.Client.WatchProjectConfig(t.Context(), "shop", nil)))
-		if h.WantConfig("shop-a", "MODE=fast"); h.LatestOf("shop-a") != 2 || h.LatestOf("shop-b") != 2 {
+		h.WantConfig("shop-a", "MODE=fast")
+		if h.LatestOf("shop-a") != 2 || h.LatestOf("shop-b") != 2 {
 			t.Errorf("a is at %s and b at %s, want both at v2", h.LatestOf("shop-a"), h.LatestOf("shop-b"))
 		}
 	})

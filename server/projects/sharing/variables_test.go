@@ -66,7 +66,8 @@ func TestSharedVariablesStopAtTheFirstFailure(t *testing.T) {
 
 		h.Apply(`services: {a: {image: "a:1", environment: {MODE: bad, COPY: "${MODE}"}}, b: {image: "b:1"}, c: {image: "c:1"}}`)
 		h.WantConfig("shop-a", "COPY=bad")
-		if h.WantConfig("shop-c", "MODE=bad"); h.LatestOf("shop-c") != 1 {
+		h.WantConfig("shop-c", "MODE=bad")
+		if h.LatestOf("shop-c") != 1 {
 			t.Errorf("a new service needed %d releases", h.LatestOf("shop-c"))
 		}
 		h.Must(h.Share("shop", "-MODE"))
@@ -83,7 +84,8 @@ func TestAReferenceFollowsItsVariable(t *testing.T) {
 		before := h.ConfigOf("web")["REDIS_URL"]
 		h.Must(servertest.ErrorOf(h.Client.RotatePassword(ctx, "db", nil)))
 		now := h.ConfigOf("web")["REDIS_URL"]
-		if h.WantConfig("web", "LITERAL=${REDIS_URL}", "QUEUE="+now+"/1?$"); now == before {
+		h.WantConfig("web", "LITERAL=${REDIS_URL}", "QUEUE="+now+"/1?$")
+		if now == before {
 			t.Error("the password is the same")
 		}
 		h.WantError(servertest.ErrorOf(h.Client.Unlink(ctx, "web", "db")), cluster.KindInvalid, "QUEUE needs REDIS_URL")
@@ -148,7 +150,8 @@ func TestDestroyingAProjectKeepsItsDataUnlessAsked(t *testing.T) {
 		}
 		h.Apply(servertest.ShopFile)
 		h.WantConfig("shop-web", "SECRET="+secret)
-		if h.Must(h.Client.DestroyProject(ctx, "shop", "shop", true)); volumes() != 0 {
+		h.Must(h.Client.DestroyProject(ctx, "shop", "shop", true))
+		if volumes() != 0 {
 			t.Errorf("%d volumes are left", volumes())
 		}
 	})

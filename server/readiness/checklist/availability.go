@@ -90,7 +90,8 @@ func checkServers(st *cluster.State) *api.ChecklistItem {
 	servers, byZone, largest := 0, map[string]int{}, ""
 	for n := range st.Servers() {
 		servers++
-		if byZone[n.Zone]++; byZone[n.Zone] > byZone[largest] {
+		byZone[n.Zone]++
+		if byZone[n.Zone] > byZone[largest] {
 			largest = n.Zone
 		}
 	}

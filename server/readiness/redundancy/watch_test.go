@@ -72,7 +72,8 @@ func TestOnlyAClusterThatOnceSurvivedLosesItsRedundancy(t *testing.T) {
 		f.scale(60)
 		f.wantAfter(armAfter+watchEvery, "node=0")
 		index := f.Store.State().Index()
-		if f.wantAfter(time.Hour, "node=0"); f.Store.State().Index() != index {
+		f.wantAfter(time.Hour, "node=0")
+		if f.Store.State().Index() != index {
 			t.Error("an idle watcher changed the state")
 		}
 		f.scale(61)

@@ -78,7 +78,8 @@ func (r *report) bucket() *api.BucketForecast {
 	}
 	if r.Rights.Role >= cluster.RoleOwner {
 		b.URL, b.Key = r.State.BackupSettings().Bucket.URL, r.State.BackupKeyStatus()
-		if b.KeyText = keyTexts[b.Key]; b.Key != cluster.KeyRead {
+		b.KeyText = keyTexts[b.Key]
+		if b.Key != cluster.KeyRead {
 			r.advise("key", "", "paas backup storage key")
 		}
 	}

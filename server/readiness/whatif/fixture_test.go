@@ -76,7 +76,8 @@ func (w *world) database(pair *cluster.Pair) {
 	w.PutApp(cluster.App{Name: "db", Current: 1, Service: s, Pair: pair,
 		Formation: map[cluster.ProcessType]int{s.Process(): 1, s.Standby(): count(pair != nil)}})
 	w.release("db", 1, sized(64), s.Process(), s.Standby())
-	if w.volume("db", s.Volume(), s.Process(), "h1"); pair != nil {
+	w.volume("db", s.Volume(), s.Process(), "h1")
+	if pair != nil {
 		w.volume("db", s.StandbyVolume(), s.Standby(), "h2")
 	}
 	w.PutArchive(cluster.Archive{ID: "x", App: "db", Volume: s.Volume(), Scheduled: true})

@@ -148,7 +148,8 @@ func (x selector) find(st *cluster.State) (nodes []*cluster.Node, err error) {
 	}
 	zones := map[string]bool{}
 	for n := range st.Nodes() {
-		if zones[n.Zone] = true; n.Zone == x.name {
+		zones[n.Zone] = true
+		if n.Zone == x.name {
 			nodes = append(nodes, n)
 		}
 	}

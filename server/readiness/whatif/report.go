@@ -88,7 +88,8 @@ func (r *report) describe(l *loss) api.LossForecast {
 		if x.cause != "" {
 			shown.Reason += ": " + string(x.cause)
 		}
-		if f.MissingBytes += x.missingBytes; app.Service != nil {
+		f.MissingBytes += x.missingBytes
+		if app.Service != nil {
 			f.Databases = append(f.Databases, shown)
 		} else {
 			f.Apps = append(f.Apps, shown)

@@ -116,11 +116,13 @@ func (n *newNodes) set(key, value string) (rule string) {
 			return "memory must be a size from 1M to 64T, with its unit"
 		}
 	case "zone":
-		if n.zone = value; cluster.ValidateLabel("zone", value) != nil {
+		n.zone = value
+		if cluster.ValidateLabel("zone", value) != nil {
 			return "zone must be 1 to 63 lower-case letters, digits, '.', '_' and '-', and start and end with a letter or digit"
 		}
 	case "role":
-		if n.role = value; value != "agent" && value != "router" && value != "server" {
+		n.role = value
+		if value != "agent" && value != "router" && value != "server" {
 			return "role must be agent, router or server"
 		}
 	case "like":

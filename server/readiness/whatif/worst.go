@@ -96,7 +96,8 @@ func (b *baseline) pinnedTo(nodes []*cluster.Node) (apps int) {
 			if x.app == nil || b.st.Temporary(x.app) || !b.active(x.app) {
 				continue
 			}
-			if x.Name = v.App; x.app.Service != nil {
+			x.Name = v.App
+			if x.app.Service != nil {
 				l.judgeDatabase(&x)
 			}
 			if x.app.Service == nil || x.Effect.Lasts() {

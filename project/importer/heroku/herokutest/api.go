@@ -101,7 +101,8 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		respond(http.StatusOK, resource)
 	default:
 		page, next := pageOf(all, r.Header.Get("Range"))
-		if w.Header().Set("Accept-Ranges", "id"); next == "" {
+		w.Header().Set("Accept-Ranges", "id")
+		if next == "" {
 			respond(http.StatusOK, page)
 			return
 		}

@@ -29,7 +29,8 @@ type Claims map[string]any
 // With returns a copy of c with one claim changed. A nil value removes the claim.
 func (c Claims) With(name string, value any) Claims {
 	c = maps.Clone(c)
-	if c[name] = value; value == nil {
+	c[name] = value
+	if value == nil {
 		delete(c, name)
 	}
 	return c

@@ -106,7 +106,8 @@ func TestAnInsertionStoresOnlyTheChunksAroundIt(t *testing.T) {
 	if s.added > maxChunkBytes || len(first.Packs) != len(data)/packBytes+1 {
 		t.Errorf("3 bytes added %d to %d packs", s.added, len(first.Packs))
 	}
-	if s.want(first, data); s.requests.Load() > 16 {
+	s.want(first, data)
+	if s.requests.Load() > 16 {
 		t.Errorf("20 MiB took %d requests", s.requests.Load())
 	}
 	s.want(second, changed)
@@ -117,7 +118,8 @@ func TestStreamsOfAnySizeAreReadBack(t *testing.T) {
 	for _, size := range []int{0, 1, minChunkBytes - 1, minChunkBytes, minChunkBytes + 1, maxChunkBytes, 3*maxChunkBytes + 1} {
 		for _, data := range [][]byte{noise(2, size), make([]byte, size), bytes.Repeat([]byte{'a'}, size)} {
 			s.want(s.backUp(data, 1000), data)
-			if s.backUp(data, max(1, size)); s.added > size/2 {
+			s.backUp(data, max(1, size))
+			if s.added > size/2 {
 				t.Errorf("the same %d bytes added %d", size, s.added)
 			}
 		}
@@ -146,7 +148,8 @@ func TestTheNextBackupReplacesALostPackAlsoForEarlierBackups(t *testing.T) {
 	}
 	lost := len(s.packs["1"])
 	s.packs["1"] = nil
-	if s.want(s.backUp(data, 32<<10), data); s.added != lost {
+	s.want(s.backUp(data, 32<<10), data)
+	if s.added != lost {
 		t.Errorf("added %d bytes for a pack of %d", s.added, lost)
 	}
 	s.want(first, data)
@@ -157,7 +160,8 @@ func TestAMostlyUnusedPackIsGivenUp(t *testing.T) {
 	s.backUp(data, 32<<10)
 	s.backUp(data[:1<<20], 32<<10)
 	m := s.backUp(data[:1<<20], 32<<10)
-	if s.want(m, data[:1<<20]); slices.ContainsFunc(m.Packs, func(p Pack) bool { return p.Name == "0" }) {
+	s.want(m, data[:1<<20])
+	if slices.ContainsFunc(m.Packs, func(p Pack) bool { return p.Name == "0" }) {
 		t.Errorf("1 MiB needs the packs %v", m.Packs)
 	}
 }

@@ -95,7 +95,8 @@ func (m *Manifest) prune() {
 				m.Packs = append(m.Packs, all.Packs[c.Pack])
 				packs[c.Pack] = uint32(len(m.Packs))
 			}
-			if c.Pack = packs[c.Pack] - 1; chunks[e.Chunk] == 0 {
+			c.Pack = packs[c.Pack] - 1
+			if chunks[e.Chunk] == 0 {
 				m.Chunks = append(m.Chunks, c)
 				chunks[e.Chunk] = uint32(len(m.Chunks))
 			}

@@ -77,7 +77,8 @@ func (p *packer) run(ctx context.Context, fail func(error)) {
 				return nil
 			}
 			name, err := p.sink(ctx, content)
-			if p.packs = append(p.packs, Pack{Name: name, Bytes: int64(len(content))}); err != nil {
+			p.packs = append(p.packs, Pack{Name: name, Bytes: int64(len(content))})
+			if err != nil {
 				fail(err)
 			}
 			return nil

@@ -43,7 +43,8 @@ func (s *stream) slice(spans ...span) iter.Seq[Extent] {
 			for i, _ := slices.BinarySearch(s.ends, rest.from+1); rest.from < rest.to; i++ {
 				e, to := s.extents[i], min(rest.to, s.ends[i])
 				e.Offset += e.Bytes - uint32(s.ends[i]-rest.from)
-				if e.Bytes, rest.from = uint32(to-rest.from), to; !yield(e) {
+				e.Bytes, rest.from = uint32(to-rest.from), to
+				if !yield(e) {
 					return
 				}
 			}

@@ -143,7 +143,8 @@ func (w *Writer) cut() {
 		number, w.known[j.id] = w.count, w.count
 		w.count++
 	}
-	if w.source.add(Extent{Chunk: number, Bytes: uint32(len(j.plain))}); stored {
+	w.source.add(Extent{Chunk: number, Bytes: uint32(len(j.plain))})
+	if stored {
 		j.plain = j.plain[:0]
 		return
 	}
