@@ -1,4 +1,5 @@
-// Command staticcheck is a tool for "go vet -vettool" with the analyzers of vet and the default checks of Staticcheck.
+// Command staticcheck is a tool for "go vet -vettool" with the analyzers of vet, the default checks of Staticcheck, and
+// the checks in statements.go.
 //
 // Run separately, both would parse and type-check every dependency, and Staticcheck would also compile the tests.
 // A //lint:ignore comment works only for unused code (U1000).
@@ -25,6 +26,8 @@ func main() {
 	analyzers := append(slices.Clone(vet.Suite), &analysis.Analyzer{
 		Name: "unused", Doc: "report unused code", Run: reportUnused,
 		Requires: []*analysis.Analyzer{unused.Analyzer.Analyzer},
+	}, &analysis.Analyzer{
+		Name: "statements", Doc: "report statements that hide in a condition or in cmp.Or", Run: reportHiddenStatements,
 	})
 	for _, check := range slices.Concat(simple.Analyzers, staticcheck.Analyzers, stylecheck.Analyzers) {
 		if !check.Doc.NonDefault {

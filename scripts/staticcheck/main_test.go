@@ -20,7 +20,7 @@ func TestVetReportsTheFindingsOfBothTools(t *testing.T) {
 		t.Error("go vet succeeded despite findings")
 	}
 	findings := slices.Collect(strings.Lines(string(out)))
-	for _, file := range []string{"findings.go", "findings_test.go"} {
+	for _, file := range []string{"findings.go", "findings_test.go", "statements.go"} {
 		source, err := os.ReadFile(filepath.Join("testdata", "findings", file))
 		if err != nil {
 			t.Fatal(err)
@@ -41,5 +41,13 @@ func TestVetReportsTheFindingsOfBothTools(t *testing.T) {
 	}
 	if len(findings) > 0 {
 		t.Errorf("unexpected output:\n%s", strings.Join(findings, ""))
+	}
+}
+
+func TestExemptFilesExist(t *testing.T) {
+	for _, path := range exemptFiles() {
+		if _, err := os.Stat(filepath.Join("../..", path)); err != nil {
+			t.Errorf("exempt.txt: %v: update or remove its line", err)
+		}
 	}
 }

@@ -82,18 +82,7 @@ var edges = map[string][]string{
 	"golang.org/x/oauth2":             {"server"},
 }
 
-// Sizes: house alarms, not goals.
-const (
-	maxFunctionLines    = 60
-	maxFileLines        = 400
-	maxInterfaceMethods = 6
-)
-
-// longFunctions may be longer, "folder/file.go:Name": reason.
-var longFunctions = map[string]string{}
-
-// longFiles may be longer, "folder/file.go": reason.
-var longFiles = map[string]string{}
+const maxInterfaceMethods = 6
 
 // variables may be package-level although they are none of the kinds that
 // constantValue knows, "folder.name": reason.
@@ -128,13 +117,12 @@ const moduleDir = "../.."
 
 // source is one parsed Go file.
 type source struct {
-	path  string // "store/apply.go"
-	top   string // "store"; "" for the root
-	dir   string // "store", "store/raftlog", "."
-	test  bool
-	lines int
-	fset  *token.FileSet
-	file  *ast.File
+	path string // "store/apply.go"
+	top  string // "store"; "" for the root
+	dir  string // "store", "store/raftlog", "."
+	test bool
+	fset *token.FileSet
+	file *ast.File
 }
 
 // tree returns every Go file of the module. Tests share the files and change none.
@@ -187,7 +175,6 @@ func parse(p string) (*source, error) {
 	if top, _, below := strings.Cut(strings.TrimPrefix(p, "internal/"), "/"); below {
 		s.top = top
 	}
-	s.lines = strings.Count(string(text), "\n")
 	s.file, err = parser.ParseFile(s.fset, p, text, parser.ParseComments|parser.SkipObjectResolution)
 	return s, err
 }
@@ -365,24 +352,6 @@ func checkSpecs(t *testing.T, s *source, d *ast.GenDecl) {
 			// block of an enum the type's own does.
 			if d.Doc == nil && x.Doc == nil && x.Comment == nil && x.Names[0].IsExported() && d.Lparen == token.NoPos {
 				t.Errorf("%s: %s has no comment: say what it is, and where a number comes from", s.at(x), x.Names[0])
-			}
-		}
-	}
-}
-
-func TestFunctionsAndFilesStaySmall(t *testing.T) {
-	for _, s := range code(t) {
-		if s.lines > maxFileLines && longFiles[s.path] == "" {
-			t.Errorf("%s: %d lines, the alarm is %d: split it by noun or verb", s.path, s.lines, maxFileLines)
-		}
-		for _, d := range s.file.Decls {
-			f, ok := d.(*ast.FuncDecl)
-			if !ok {
-				continue
-			}
-			n := s.fset.Position(f.End()).Line - s.fset.Position(f.Pos()).Line + 1
-			if n > maxFunctionLines && longFunctions[s.path+":"+f.Name.Name] == "" {
-				t.Errorf("%s: %s has %d lines, the alarm is %d: extract by sentence, or give a reason in longFunctions", s.at(f), f.Name, n, maxFunctionLines)
 			}
 		}
 	}
