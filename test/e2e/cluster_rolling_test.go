@@ -21,25 +21,40 @@ const releaseSigner = "owner"
 
 // TestClusterRollingUpgrade upgrades a server and an agent under load, after a release that crashes.
 func TestClusterRollingUpgrade(t *testing.T) {
-	f := placeFleet(t, plan{kind: "rolling", servers: 1, agents: 1})
+	f := startUpgradableFleet(t, plan{kind: "rolling", servers: 1, agents: 1})
+	f.refusesBadReleases()
+	f.revertsBrokenRelease("exit 1", "exited before it was healthy")
+	f.upgradeUnderLoad("v9.0.1", "shop")
+}
+
+// TestClusterRollingUpgradeFromTheLastRelease lets the released binaries carry out their own upgrade, under load.
+func TestClusterRollingUpgradeFromTheLastRelease(t *testing.T) {
+	f := startUpgradableFleet(t, plan{kind: "released", servers: 1, agents: 1, program: releasedProgram(t, lastRelease)})
+	f.upgradeUnderLoad("v9.0.1", "shop")
+}
+
+// startUpgradableFleet starts a server and an agent that trust the test's releases, and deploys the app shop.
+func startUpgradableFleet(t *testing.T, p plan) *fleet {
+	f := placeFleet(t, p)
 	for _, m := range f.members {
-		m.installProgram()
+		m.install(m.program)
 	}
 	f.members[0].start()
 	f.login()
 	f.members[1].join()
 	f.allUp(time.Minute)
 	f.deployProbe("shop", 1)
-	f.refusesBadReleases()
-	f.revertsBrokenRelease("exit 1", "exited before it was healthy")
-	f.upgradeUnderLoad("v9.0.1", "shop")
+	return f
 }
 
-// installProgram gives m its own copy of the program under test, and the release key, from its next start on.
-func (m *member) installProgram() {
+// installProgram installs the program under test.
+func (m *member) installProgram() { m.install(m.f.bin) }
+
+// install gives m its own copy of a program, and the release key, from its next start on.
+func (m *member) install(program string) {
 	m.f.t.Helper()
 	m.program = filepath.Join(m.home, "bin", "paas")
-	fixture.Run(m.f.t, exec.Command("install", "-D", m.f.bin, m.program))
+	fixture.Run(m.f.t, exec.Command("install", "-D", program, m.program))
 	key, _ := releasetest.Sign(m.f.t, releaseSigner, "")
 	m.flags = append(slices.Clone(m.flags), "--release-key", string(key))
 }

@@ -3,20 +3,12 @@
 package e2e
 
 import (
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
-
-	"paas/internal/testutil/fixture"
 )
-
-// The released commits, from which every later version must upgrade.
-const firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease = "f6c8638", "fe16b46", "1f2dbb25", "f9b2008f", "0823e46d"
 
 // TestFaultClusterUpgrade replaces the program of a running cluster, host by host, with
 // the one under test, and then restarts that one host by host. No request fails, no
@@ -106,22 +98,4 @@ func (f *fleet) replaceServers(l *ledger, release string) (failed int) {
 		f.allUp(30 * time.Second)
 	}
 	return failed
-}
-
-// releasedProgram builds a commit from the history, unless PAAS_RELEASED_BINARY names its program.
-func releasedProgram(t *testing.T, commit string) string {
-	t.Helper()
-	if program := os.Getenv("PAAS_RELEASED_BINARY"); program != "" {
-		return program
-	}
-	dir := t.TempDir()
-	source, program := filepath.Join(dir, "source"), filepath.Join(dir, "paas")
-	for _, c := range [][]string{
-		{"git", "worktree", "add", "--detach", source, commit},
-		{"go", "build", "-C", source, "-trimpath", "-o", program, "."},
-		{"git", "worktree", "remove", "--force", source},
-	} {
-		fixture.Run(t, exec.Command(c[0], c[1:]...))
-	}
-	return program
 }
