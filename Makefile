@@ -42,6 +42,7 @@ MAINTAINER ?= paas
 release: $(SIGNING_KEY) ## signed archives, packages and SBOMs in dist/VERSION; see scripts/release/README.md
 	$(FEWER_GCS) go run ./scripts/release -version '$(VERSION)' -key '$(SIGNING_KEY)' -url '$(RELEASE_URL)' \
 	  -maintainer '$(MAINTAINER)' $(TARGETS)
+	@scripts/nightly --missing
 
 .release-key:
 	ssh-keygen -q -t ed25519 -N '' -C paas-release -f $@
@@ -71,11 +72,11 @@ test: build ## "go test ./...", and a push, request and rollback on Docker
 test-full: test ## the gate that CI runs; needs root and micromamba, and installs the rest
 	@$(MAKE) --no-print-directory test-rest
 
-nightly: ## all tests that the gate omits, for many hours; PART=NAME runs one part, PART=--list lists them
+nightly: ## all tests that the gate omits, for many hours; continues where it stopped; PART=NAME runs one part, PART=--list lists them
 	@scripts/nightly $(PART)
 
 SINCE ?= HEAD
-quick: ## the architecture's rules, and the tests of packages that changed since the commit SINCE
+quick: ## the architecture's rules, and the tests of packages that changed since the commit SINCE, and of their importers
 	$(GO_TEST) ./test/architecture $$(scripts/changed $(SINCE))
 
 # With eval "$(make -s env)", a plain "go test" shares the build cache of these targets.
@@ -87,7 +88,7 @@ NICE_GO = $(FEWER_GCS) nice -n 19 go
 check: ## formatting, vet with staticcheck, and the types for all TARGETS
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo 'not formatted:'; gofmt -l $$(git ls-files '*.go'); exit 1; }
 	$(NICE_GO) build -C scripts/staticcheck -buildvcs=false -o ../../bin/staticcheck .
-	$(NICE_GO) vet -vettool=bin/staticcheck -tags docker,e2e,smoke,acme,faults,bench,interop,generators,delivery,iac,slow,nightly ./...
+	$(NICE_GO) vet -vettool=bin/staticcheck -tags docker,e2e,smoke,acme,faults,bench,interop,languages,generators,delivery,iac,slow,nightly ./...
 	$(NICE_GO) vet -C scripts/staticcheck -vettool=../../bin/staticcheck .
 	$(NICE_GO) test -C scripts/staticcheck -count=1 .
 	$(NICE_GO) run ./scripts/crosscheck $(filter-out linux/amd64,$(TARGETS))

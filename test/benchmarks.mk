@@ -23,7 +23,7 @@ bench-deploy: build ## what people wait for and what an idle host costs, beside 
 
 bench-build: build ## builds beside docker build and the languages' own tools; needs micromamba
 	@scripts/images all newnode pytools
-	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker,bench -count=1 -timeout 20m -run BenchBuild -v ./test/languages
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker,languages,bench -count=1 -timeout 20m -run BenchBuild -v ./test/languages
 
 BACKUPS ?= .
 bench-backup: build ## backups and restores of volumes beside restic, and a week of Postgres; BACKUPS=Volumes/3GB selects one; needs root and restic

@@ -1,4 +1,4 @@
-# What "make test-full" adds to "make test". Together they must take less than 35 minutes on 2 cores.
+# What "make test-full" adds to "make test". Build tags alone decide which tests are in it; see README.md.
 
 # "check" has a low priority, and takes the CPU time that the tests leave.
 test-rest: build
@@ -14,7 +14,4 @@ gate-tests:
 	MAKEFLAGS=--no-print-directory $(MAKE) -j1 slow
 	MAKEFLAGS=--no-print-directory $(MAKE) -j1 race RACE='./store ./router/...' CASES=40
 	MAKEFLAGS=--no-print-directory $(MAKE) -j2 dashboard-test simulate SEEDS=1-2
-	MAKEFLAGS=--no-print-directory $(MAKE) -j1 docker-test e2e SKIP='$(NIGHTLY_E2E)'
-
-# NIGHTLY_E2E are the end-to-end tests that only "make nightly" runs. Other tests of the gate cover their logic.
-NIGHTLY_E2E = TestHostileBuilds|TestABackupBringsAppsBack|TestMCPClientRepairsADeployment|TestReleaseThatCrashesLaterIsRolledBack|TestLogsOfAFlood|TestHungReplica|TestFailingCanaryIsRolledBack|TestGoGitPushes|TestClusterDocument|TestGitLFSPushes|TestAPatchPolicyUpdates|TestARehearsalReachesOnlyItsCopy|TestAProjectOfExistingApps|TestAppsThatWereNotWrittenForPaas|TestAPastedProjectIsEdited|TestACatalogsTemplateReaches|TestTestStepPromotion
+	MAKEFLAGS=--no-print-directory $(MAKE) -j1 docker-test e2e

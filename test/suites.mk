@@ -39,26 +39,23 @@ explore: ## the properties with new cases, for EXPLORE; what it finds is reprodu
 interop: ## alerts, DNS updates, drains and buckets against real Alertmanager, Postfix, BIND, rsyslog, Prometheus and MinIO; needs root and micromamba
 	dir=$$(scripts/host interop) && PAAS_INTEROP_DIR=$$dir go test -tags interop -count=1 -timeout 10m ./test/interop
 
-# TELLING are the apps of "make languages" that show most in little time.
-TELLING = npm_workspaces|postinstall_reads_the_app|pnpm_workspaces|build_sees_the_config|vite,_react|own_build|no_packages|workspace
-
 docker-test: ## tests of the edges, on the real engine
 	go test -tags docker -count=1 -timeout 20m -run Docker ./agent ./builder
-	go test -tags docker -count=1 -timeout 20m -run 'Docker(Node|FrontEnds|Python|Go)/($(TELLING))$$|DockerImagesMatch' ./test/languages
+	go test -tags docker -count=1 -timeout 20m ./test/languages
 	go test -tags docker -count=1 -timeout 20m -p 1 -run Docker ./cli ./builder/cgroup ./agent/engine # alone: the limits of builds and the firewalls hold for the whole engine
 
 languages: build ## apps of every language that paas writes Dockerfiles for, on base images of Debian's and conda-forge's packages; needs micromamba, takes long
 	@scripts/images all languages postgres postgres18 valkey valkey9 mariadb mysql mongodb
-	PAAS_LANGUAGES_TABLE=1 PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker -count=1 -timeout 90m -v ./test/languages
-	go test -tags docker -count=1 -run Docker ./builder/recipe
+	PAAS_LANGUAGES_TABLE=1 PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker,languages -count=1 -timeout 90m -v ./test/languages
+	go test -tags docker,languages -count=1 -run Docker ./builder/recipe
 
 generators: build ## apps of the frameworks' own generators, deployed with git push; needs micromamba, takes long
 	@scripts/images all postgres newnode django ruby
-	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker,generators -count=1 -timeout 60m -run Generators -v ./test/languages
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker,languages,generators -count=1 -timeout 60m -run Generators -v ./test/languages
 
 e2e: build ## the whole life of apps, through the command line; RUN=PATTERN selects some
-	@$(if $(findstring TestMCP,$(SKIP)),true,scripts/host mcp)
-	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e -count=1 -parallel $(AT_ONCE) -timeout 40m -run '$(RUN)' -skip '$(SKIP)' ./test/e2e
+	@scripts/host mcp
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e -count=1 -parallel $(AT_ONCE) -timeout 40m -run '$(RUN)' ./test/e2e
 
 DELIVERY ?= $(shell sed -n 's/^func \(Test[A-Za-z]*\).*/\1/p' test/e2e/*_delivery_test.go | paste -sd'|')
 delivery: build ## Git sources, review apps, tests and promotion against real Gitea, with two benchmarks; needs micromamba

@@ -459,34 +459,6 @@ func TestTestsDoNotSleep(t *testing.T) {
 	}
 }
 
-// TestDockerTestsAreRun: "make docker-test" chooses tests by name, so that the others run once.
-func TestDockerTestsAreRun(t *testing.T) {
-	for _, s := range tree(t) {
-		if !strings.HasSuffix(s.path, "_docker_test.go") {
-			continue
-		}
-		for _, d := range s.file.Decls {
-			if f, ok := d.(*ast.FuncDecl); ok && f.Recv == nil && strings.HasPrefix(f.Name.Name, "Test") && !strings.HasPrefix(f.Name.Name, "TestDocker") && f.Name.Name != "TestMain" {
-				t.Errorf("%s: the name of %s has to begin with TestDocker, or no command runs it", s.at(f), f.Name.Name)
-			}
-		}
-	}
-}
-
-// TestDrillsAreRun: scripts/faults chooses drills by name.
-func TestDrillsAreRun(t *testing.T) {
-	for _, s := range tree(t) {
-		if s.dir != "test/e2e" || !strings.HasSuffix(s.path, "_faults_test.go") {
-			continue
-		}
-		for _, d := range s.file.Decls {
-			if f, ok := d.(*ast.FuncDecl); ok && strings.HasPrefix(f.Name.Name, "Test") && !strings.HasPrefix(f.Name.Name, "TestFault") {
-				t.Errorf("%s: the name of %s has to begin with TestFault, or no command runs it", s.at(f), f.Name.Name)
-			}
-		}
-	}
-}
-
 var shellNames = []string{"sh", "bash", "dash", "/bin/sh", "/bin/bash", "/usr/bin/bash", "/usr/bin/env"}
 
 func TestNothingReachesAShell(t *testing.T) {

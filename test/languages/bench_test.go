@@ -1,4 +1,4 @@
-//go:build docker && bench
+//go:build docker && languages && bench
 
 package languages
 

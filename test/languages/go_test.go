@@ -1,4 +1,4 @@
-//go:build docker
+//go:build docker && languages
 
 package languages
 
@@ -15,17 +15,7 @@ import (
 	"paas/internal/testutil/fixture"
 )
 
-// goServer returns a program that responds with the value of an expression.
-func goServer(imports, expression string) string {
-	return "package main\n\nimport (\n\t\"fmt\"\n\t\"net/http\"\n\t\"os\"\n" + imports + ")\n\n" +
-		"func main() {\n\thttp.HandleFunc(\"/\", func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, \"hello \", " +
-		expression + ") })\n" +
-		"\tif err := http.ListenAndServe(\":\"+os.Getenv(\"PORT\"), nil); err != nil {\n\t\tpanic(err)\n\t}\n}\n"
-}
-
 func TestDockerGo(t *testing.T) {
-	lib := "package lib\n\nfunc Name() string { return \"from a module beside it\" }\n"
-	const dataFile = `func() string { text, _ := os.ReadFile("data.txt"); return string(text) }()`
 	private := privateModule(t)
 	vendored := private
 	vendored.config, vendored.prepare = nil, private.prepare+" && go mod vendor"
@@ -36,13 +26,7 @@ func TestDockerGo(t *testing.T) {
 		"local replace": {want: "hello from a module beside it", files: map[string]string{
 			"go.mod":     "module example.com/x\n\ngo 1.24\n\nrequire example.com/lib v0.0.0\n\nreplace example.com/lib => ./lib\n",
 			"main.go":    goServer("\n\t\"example.com/lib\"\n", "lib.Name()"),
-			"lib/go.mod": "module example.com/lib\n\ngo 1.24\n", "lib/lib.go": lib}},
-		"workspace": {want: "hello from a module beside it as user 65534 with a data file",
-			files: map[string]string{"go.work": "go 1.24\n\nuse (\n\t./api\n\t./lib\n)\n",
-				"api/go.mod":  "module example.com/api\n\ngo 1.24\n",
-				"api/main.go": goServer("\n\t\"example.com/lib\"\n", `lib.Name(), " as user ", os.Getuid(), `+dataFile),
-				"data.txt":    " with a data file",
-				"lib/go.mod":  "module example.com/lib\n\ngo 1.24\n", "lib/lib.go": lib}},
+			"lib/go.mod": "module example.com/lib\n\ngo 1.24\n", "lib/lib.go": goLibrary}},
 		"cmd, embedded files, time zones": {want: "hello from a file Europe/Berlin",
 			files: map[string]string{"go.mod": "module example.com/x\n\ngo 1.24\n",
 				"cmd/web/page.txt": "from a file ",

@@ -1,4 +1,4 @@
-//go:build docker && generators
+//go:build docker && languages && generators
 
 package languages
 

@@ -1,4 +1,4 @@
-//go:build docker
+//go:build docker && languages
 
 package languages
 
@@ -29,13 +29,6 @@ urlpatterns = [path("", lambda request: HttpResponse("%d groups" % Group.objects
 
 func TestDockerPython(t *testing.T) {
 	testApps(t, map[string]app{
-		"no packages": {want: "hello from Python", files: map[string]string{"requirements.txt": "", "app.py": `import http.server, os, signal, sys
-signal.signal(signal.SIGTERM, lambda *a: sys.exit(0))
-class Hello(http.server.BaseHTTPRequestHandler):
-    def do_GET(self):
-        self.send_response(200); self.end_headers(); self.wfile.write(b"hello from Python")
-http.server.HTTPServer(("", int(os.environ["PORT"])), Hello).serve_forever()
-`}},
 		"flask": {want: "hello from Flask",
 			files: map[string]string{".python-version": version, "requirements.txt": "Flask\ngunicorn\n",
 				"app.py": "from flask import Flask\napp = Flask(__name__)\n\n@app.get('/')\ndef hello():\n    return 'hello from Flask'\n"}},

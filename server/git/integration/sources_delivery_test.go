@@ -97,7 +97,7 @@ func TestDeliveryOfUnwatchedFilesKeepsARollback(t *testing.T) {
 	f.awaitCommit(f.push(forgetest.Files{"app": "fixed"}), cluster.CommitDeployed)
 }
 
-func TestASkippedRevertResolvesAFailedBuild(t *testing.T) {
+func TestDeliveryOfASkippedRevertResolvesAFailedBuild(t *testing.T) {
 	t.Parallel()
 	f := followSource(servertest.NewHost(t))
 	f.awaitCommit(f.push(forgetest.Files{"paas.toml": "[build]\nwatch = ['build']\n", "build": "ok"}), cluster.CommitDeployed)
