@@ -94,7 +94,7 @@ var errorSources = []string{"errors.New", "fmt.Errorf", "context.Cause", "(conte
 // checkOr reports cmp.Or(err, f()), which looks like a short circuit. A list that has only calls is accepted, because
 // nothing suggests that one of them is skipped.
 func checkOr(pass *analysis.Pass, or *ast.CallExpr) {
-	if calleeOf(pass, or) != "cmp.Or" || !types.Identical(pass.TypesInfo.TypeOf(or), types.Universe.Lookup("error").Type()) {
+	if calleeOf(pass, or) != "cmp.Or" || !returnsError(pass, or) {
 		return
 	}
 	afterValue := false
@@ -102,10 +102,15 @@ func checkOr(pass *analysis.Pass, or *ast.CallExpr) {
 		call, isCall := argument.(*ast.CallExpr)
 		if !isCall {
 			afterValue = true
-		} else if afterValue && !slices.Contains(errorSources, calleeOf(pass, call)) {
+		} else if afterValue && returnsError(pass, call) && !slices.Contains(errorSources, calleeOf(pass, call)) {
 			pass.Reportf(call.Pos(), "cmp.Or makes this call even after an error: use an if, or call it on its own line")
 		}
 	}
+}
+
+// returnsError reports whether the result is the interface error. A concrete type comes from the constructor of a default.
+func returnsError(pass *analysis.Pass, call *ast.CallExpr) bool {
+	return types.Identical(pass.TypesInfo.TypeOf(call), types.Universe.Lookup("error").Type())
 }
 
 // calleeOf returns the full name of the called function, or "" for a function value or a conversion.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io/fs"
 	"sync"
 )
 
@@ -40,6 +41,9 @@ func Alternatives(ctx context.Context, err error, name string) []any {
 		cmp.Or(Run(false), err, Run(true)), // want even after an error
 		cmp.Or(Run(false), Run(true), err),
 		cmp.Or(err, ctx.Err(), context.Cause(ctx), errors.New("default")),
+		cmp.Or[error](err, notFound()),
 		cmp.Or(name, err.Error()),
 	}
 }
+
+func notFound() *fs.PathError { return &fs.PathError{Err: fs.ErrNotExist} }
