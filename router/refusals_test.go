@@ -2,10 +2,7 @@ package router
 
 import (
 	"bufio"
-	"context"
-	"crypto/tls"
 	"io"
-	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -13,8 +10,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"golang.org/x/net/http2"
 
 	"paas/cluster"
 )
@@ -77,25 +72,18 @@ func TestRateLimitedWebSocketsWaitOverHTTP2(t *testing.T) {
 		rt := routeTo("a.localhost", cluster.Upstream{Allocation: "a-1", Zone: "a"})
 		rt.Traffic = &cluster.TrafficRules{Rate: cluster.Rate{Requests: 1, Per: time.Hour}}
 		b.r.SetTable(tableOf(2, rt))
-		transport := &http2.Transport{DialTLSContext: func(ctx context.Context, _, _ string, _ *tls.Config) (net.Conn, error) {
-			return b.connect2(ctx)
-		}}
-		defer transport.CloseIdleConnections()
-		client := &http.Client{Transport: transport}
+		client := b.client(t, "h2")
 		for range 1 + promptRefusals {
 			get(t, client, "https://a.localhost/")
 		}
-		messages, _ := io.Pipe()
-		req, _ := http.NewRequest(http.MethodConnect, "https://a.localhost/", messages)
-		req.Header.Set(":protocol", "websocket")
-		began := time.Now()
-		resp, err := client.Do(req)
+		c, err := b.connect2(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		_ = resp.Body.Close()
-		if took := time.Since(began); resp.StatusCode != http.StatusTooManyRequests || took != refusalDelay {
-			t.Errorf("%s after %v, want 429 after %v", resp.Status, took, refusalDelay)
+		f, began := newFrames(t, c), time.Now()
+		status, _ := f.ended(f.ask(http.MethodConnect, "/", false, ":protocol", "websocket"))
+		if took := time.Since(began); status != "429" || took != refusalDelay {
+			t.Errorf("%s after %v, want 429 after %v", status, took, refusalDelay)
 		}
 	})
 }
