@@ -36,7 +36,7 @@ const uvAttempt = `if [ -x /uv/bin/uv ] && [ ! -e /etc/pip.conf ] && ! env | gre
 // tryingUV returns an installation with pip in which uv has the first attempt. It takes a third of the time.
 func tryingUV(s Step) Step {
 	s.Script = strings.Replace(s.Script, pipInstall, "{ "+uvAttempt+"; "+pipInstall+"; }", 1)
-	s.Title += " with uv or pip"
+	s.Tools = "uv or pip"
 	return s
 }
 

@@ -123,7 +123,7 @@ func (w *wheelSearch) missingInLock() map[string]int {
 }
 
 // Installs reports whether s is the step that installs an app's dependencies.
-func (s Step) Installs() bool { return strings.HasPrefix(s.Title, installTitle) }
+func (s Step) Installs() bool { return s.Title == installTitle }
 
 var playwrightPinRE = cluster.Pattern(`(?i)\bplaywright(?: *[=~]= *|"\nversion = ")(\d+\.\d+)`)
 

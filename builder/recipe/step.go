@@ -28,6 +28,7 @@ type Step struct {
 	Kind    StepKind
 	Title   string // "Installing dependencies"
 	Command string // what a user would type, such as "npm ci"; "" for a script of paas
+	Tools   string // "uv or pip", if the script may use another tool than Command
 	Script  string // what runs
 	// Then follows in the same instruction, because it needs its cache mounts or would copy its files to another layer. If it
 	// fails, the instruction exits with ThenExitCode.
@@ -38,7 +39,13 @@ type Step struct {
 const ThenExitCode = 222
 
 // Heading returns the title and the command.
-func (s Step) Heading() string { return strings.TrimSuffix(s.Title+": "+s.Command, ": ") }
+func (s Step) Heading() string {
+	title := s.Title
+	if s.Tools != "" {
+		title += " with " + s.Tools
+	}
+	return strings.TrimSuffix(title+": "+s.Command, ": ")
+}
 
 // Shown reports whether users see the step even if it succeeds.
 func (s Step) Shown() bool { return s.Kind == Quiet || s.Kind == Own }
