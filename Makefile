@@ -77,7 +77,7 @@ nightly: ## all tests that the gate omits, for many hours; continues where it st
 
 SINCE ?= HEAD
 quick: ## the architecture's rules, and the tests of packages that changed since the commit SINCE, and of their importers
-	$(GO_TEST) ./test/architecture $$(scripts/changed $(SINCE))
+	packages=$$(scripts/changed $(SINCE)) && $(GO_TEST) ./test/architecture $$packages
 
 # With eval "$(make -s env)", a plain "go test" shares the build cache of these targets.
 env:
