@@ -10,10 +10,11 @@ import (
 	"paas/internal/testutil/fixture"
 )
 
-// fakeMake records its target. It fails or interrupts the whole run if bin/ has a file that asks for that.
+// fakeMake records its target. It fails, edits a file or interrupts the whole run if bin/ has a file that asks for that.
 const fakeMake = `#!/bin/sh
 echo "$1" >>bin/made
 [ ! -e "bin/interrupt-$1" ] || kill -INT 0
+[ ! -e "bin/edit-$1" ] || echo edited >file
 [ ! -e "bin/fail-$1" ]
 `
 
@@ -37,12 +38,12 @@ func newNightlyClone(t *testing.T) nightlyClone {
 	return c
 }
 
-// run checks which targets the script makes and whether it succeeds, and that its output has the lines, apart from their spacing.
+// run checks which targets a command line makes and whether it succeeds, and that its output has the lines, apart from their spacing.
 func (c nightlyClone) run(args, wantMade string, wantSuccess bool, wantLines ...string) {
 	c.t.Helper()
 	fixture.AddFile(c.t, c.dir, "bin/made", "")
 	// The script gets a process group of its own, and handles SIGINT even if this process ignores it.
-	cmd := exec.Command("setsid", append([]string{"--wait", "env", "--default-signal=INT", "scripts/nightly"}, strings.Fields(args)...)...)
+	cmd := exec.Command("setsid", append([]string{"--wait", "env", "--default-signal=INT"}, strings.Fields(args)...)...)
 	cmd.Dir, cmd.Env = c.dir, []string{"PATH=" + filepath.Join(c.dir, "bin") + ":" + os.Getenv("PATH")}
 	out, err := cmd.CombinedOutput()
 	if (err == nil) != wantSuccess {
@@ -59,12 +60,12 @@ func (c nightlyClone) run(args, wantMade string, wantSuccess bool, wantLines ...
 }
 
 func TestNightlyContinuesWithWhatHasNotPassedOnThisTree(t *testing.T) {
-	const parts = "model fuzz interop ansible"
+	const parts = "scripts/nightly model fuzz interop ansible"
 	c := newNightlyClone(t)
 	fixture.AddFile(t, c.dir, "bin/fail-fuzz", "")
 	fixture.AddFile(t, c.dir, "bin/interrupt-interop", "")
 	c.run(parts, "model fuzz interop", false, "model ok", "fuzz FAIL", "interop interrupted", "ansible not run")
-	c.run("--missing", "", true, "on this tree: unit properties simulation fuzz")
+	c.run("scripts/nightly --missing", "", true, "on this tree: unit properties simulation fuzz")
 
 	for _, file := range []string{"bin/fail-fuzz", "bin/interrupt-interop"} {
 		if err := os.Remove(filepath.Join(c.dir, file)); err != nil {
@@ -75,5 +76,18 @@ func TestNightlyContinuesWithWhatHasNotPassedOnThisTree(t *testing.T) {
 	c.run(parts, "", true, "ansible ok earlier")
 
 	fixture.AddFile(t, c.dir, "main.go", "package main\n")
-	c.run(parts, parts, true)
+	c.run(parts, "model fuzz interop ansible", true)
+}
+
+func TestNightlyRemembersOnlyWholePartsOfOneTree(t *testing.T) {
+	c := newNightlyClone(t)
+	c.run("SEEDS=1 scripts/nightly model", "model", true, "SEEDS is set", "model ok")
+	c.run("scripts/nightly model", "model", true)
+
+	fixture.AddFile(t, c.dir, "bin/edit-fuzz", "")
+	c.run("scripts/nightly fuzz interop", "fuzz interop", false, "fuzz outdated", "interop ok")
+	if err := os.Remove(filepath.Join(c.dir, "file")); err != nil {
+		t.Fatal(err)
+	}
+	c.run("scripts/nightly --missing", "", true, "simulation fuzz", "delivery interop")
 }
