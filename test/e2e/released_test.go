@@ -22,6 +22,9 @@ func releasedProgram(t *testing.T, commit string) string {
 	if program := os.Getenv("PAAS_RELEASED_BINARY"); program != "" {
 		return program
 	}
+	if exec.Command("git", "cat-file", "-e", commit).Run() != nil {
+		fixture.Missing(t, "needs commit %s; run: git fetch --unshallow", commit)
+	}
 	dir := t.TempDir()
 	source, program := filepath.Join(dir, "source"), filepath.Join(dir, "paas")
 	for _, c := range [][]string{
