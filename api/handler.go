@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"reflect"
 	"strings"
+	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/labstack/echo/v4"
@@ -127,12 +128,13 @@ func addMetaRoutes(t *rest.Table) {
 		Rule:    rest.Public("load balancers and service managers call it; it only returns ok"),
 	}, ok,
 		func(c echo.Context) error { return c.String(http.StatusOK, "ok\n") })
+	describe := sync.OnceValues(func() ([]byte, error) { return json.Marshal(t.OpenAPI()) })
 	rest.Raw(t, rest.Spec{
 		Method: http.MethodGet, Path: "/v1/openapi.json", Name: "get-openapi",
 		Summary: "Get the OpenAPI 3.1 description of this API", Rule: rest.AgentsRead(rest.Filtered(cluster.RoleViewer)),
 	}, map[string]*huma.Response{"200": {Description: "OpenAPI 3.1"}},
 		func(c echo.Context) error {
-			body, err := json.Marshal(t.OpenAPI())
+			body, err := describe()
 			if err != nil {
 				return err
 			}

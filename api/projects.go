@@ -50,7 +50,7 @@ var (
 	}
 	planProjectRoute = rest.Spec{
 		Method: http.MethodPost, Path: "/v1/projects/plan", Name: "plan-project",
-		Summary: "Compare a Compose project with the cluster", Describe: describeProject,
+		Summary: "Compare a Compose project with the cluster", Describe: describePlan,
 		Accepts: []string{rest.JSONType}, Unlimited: true, Rule: rest.AgentsRead(rest.Filtered(cluster.RoleDeveloper)),
 	}
 	applyServiceRoute = rest.Spec{
@@ -65,11 +65,15 @@ var (
 		"Describe apps as a Compose project", rest.Filtered(cluster.RoleViewer))
 )
 
+func describePlan(op *huma.Operation, r huma.Registry) {
+	describeProject(op, r)
+	op.Responses["200"] = &huma.Response{Description: "The plan", Content: map[string]*huma.MediaType{
+		rest.JSONType: {Schema: r.Schema(reflect.TypeFor[ProjectPlan](), true, "ProjectPlan")}}}
+}
+
 func addProjectRoutes(t *rest.Table, s ComposeService) {
 	lines := map[string]*huma.Response{"200": {Description: rest.NDJSON.Description, Content: map[string]*huma.MediaType{rest.NDJSON.MediaType: {}}}}
-	plan := map[string]*huma.Response{"200": {Description: "The plan", Content: map[string]*huma.MediaType{rest.JSONType: {
-		Schema: t.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[ProjectPlan](), true, "ProjectPlan")}}}}
-	rest.Raw(t, planProjectRoute, plan, func(c echo.Context) error {
+	rest.Raw(t, planProjectRoute, nil, func(c echo.Context) error {
 		var in Project
 		if err := decodeProject(c.Request().Body, &in); err != nil {
 			return err

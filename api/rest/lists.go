@@ -35,10 +35,7 @@ type pageResponse[T any] struct {
 
 // HandleList registers a list with paging and filters.
 func HandleList[Q ListQuery, T any](t *Table, e *Endpoint[Q, []T], fn func(context.Context, Q) (paging.Page[T], error)) {
-	t.Add(e.Spec)
-	op := e.Spec.operation(http.StatusOK)
-	op.Middlewares = huma.Middlewares{refuseRepeatedParameters}
-	huma.Register(t.huma, op, func(ctx context.Context, q *Q) (*pageResponse[T], error) {
+	handler := func(ctx context.Context, q *Q) (*pageResponse[T], error) {
 		if err := (*q).Validate(); err != nil {
 			return nil, problemOf(err, RequestID(ctx))
 		}
@@ -54,6 +51,11 @@ func HandleList[Q ListQuery, T any](t *Table, e *Endpoint[Q, []T], fn func(conte
 			out.Total, out.Offset = strconv.Itoa(p.Total), strconv.Itoa(p.Offset)
 		}
 		return out, nil
+	}
+	t.register(&e.Spec, func(api huma.API) {
+		op := e.Spec.operation(http.StatusOK)
+		op.Middlewares = huma.Middlewares{refuseRepeatedParameters}
+		huma.Register(api, op, handler)
 	})
 }
 

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -64,19 +66,20 @@ type Config struct {
 
 // Table collects routes. Register all of them before calling Handler.
 type Table struct {
-	config   Config
-	echo     *echo.Echo
-	huma     huma.API
-	entries  []*entry
-	errs     []error
-	throttle *Throttle
+	config Config
+	echo   *echo.Echo
+	// operations add the routes to a huma.API, from which the description of the API follows.
+	operations []func(huma.API)
+	entries    []*entry
+	errs       []error
+	throttle   *Throttle
 }
 
 // NewTable returns a table without routes.
 func NewTable(cfg Config) *Table {
 	e := echo.New()
 	e.HideBanner, e.HidePort = true, true
-	return &Table{config: cfg, echo: e, huma: humaecho.New(e, humaConfig(cfg)), throttle: newThrottle()}
+	return &Table{config: cfg, echo: e, throttle: newThrottle()}
 }
 
 // Handler returns a handler that authorizes and serves the routes. It fails if one of them has no valid rule.
@@ -84,10 +87,6 @@ func (t *Table) Handler() (http.Handler, error) {
 	if err := t.verify(); err != nil {
 		return nil, err
 	}
-	// Problem replaces huma's error model. If it were removed earlier, huma would rebuild it for each route.
-	schemas := t.OpenAPI().Components.Schemas.Map()
-	delete(schemas, "ErrorModel")
-	delete(schemas, "ErrorDetail")
 	g := newGate(t.config, t)
 	t.echo.Use(g.middleware)
 	t.echo.HTTPErrorHandler = func(err error, c echo.Context) { g.fail(c, err) }
@@ -97,8 +96,35 @@ func (t *Table) Handler() (http.Handler, error) {
 // Throttle returns the limit on wrong secrets, which all routes share.
 func (t *Table) Throttle() *Throttle { return t.throttle }
 
-// OpenAPI returns the description of the routes registered so far.
-func (t *Table) OpenAPI() *huma.OpenAPI { return t.huma.OpenAPI() }
+// description is the huma.API that serves no request, and only collects the description of all routes.
+type description struct{ huma.API }
+
+// OpenAPI builds the description of the routes registered so far.
+func (t *Table) OpenAPI() *huma.OpenAPI {
+	api := description{humaecho.New(echo.New(), humaConfig(t.config))}
+	for _, add := range t.operations {
+		add(api)
+	}
+	// Problem replaces huma's error model. If it were removed earlier, huma would rebuild it for each route.
+	schemas := api.OpenAPI().Components.Schemas.Map()
+	delete(schemas, "ErrorModel")
+	delete(schemas, "ErrorDetail")
+	return api.OpenAPI()
+}
+
+// register adds a route that huma decodes; add must call huma.Register. That happens at the route's first request, because
+// deriving the schemas of all routes takes most of the CPU time of a server's start, and most routes are never called.
+func (t *Table) register(s *Spec, add func(huma.API)) {
+	t.Add(*s)
+	t.operations = append(t.operations, add)
+	load := sync.OnceValue(func() (handler echo.HandlerFunc) {
+		e := echo.New()
+		e.OnAddRouteHandler = func(_ string, _ echo.Route, h echo.HandlerFunc, _ []echo.MiddlewareFunc) { handler = h }
+		add(humaecho.New(e, humaConfig(t.config)))
+		return handler
+	})
+	t.echo.Add(s.Method, echoPath(s.Path), func(c echo.Context) error { return load()(c) })
+}
 
 // Add adds a rule without a handler, for a path that has several rules. The registering functions call it.
 func (t *Table) Add(s Spec) {
@@ -199,9 +225,12 @@ func respond(ctx context.Context, out any, err error) (*response, error) {
 }
 
 // jsonOperation describes a route whose response has the type that out points to.
-func (t *Table) jsonOperation(s *Spec, out any) huma.Operation {
+func (s *Spec) jsonOperation(api huma.API, out any) huma.Operation {
 	op := s.operation(http.StatusOK)
-	schema := t.OpenAPI().Components.Schemas.Schema(reflect.TypeOf(out).Elem(), true, s.Name+"Response")
+	schema := &huma.Schema{}
+	if _, ok := api.(description); ok { // responses are not validated
+		schema = api.OpenAPI().Components.Schemas.Schema(reflect.TypeOf(out).Elem(), true, s.Name+"Response")
+	}
 	op.Responses = map[string]*huma.Response{"200": {Content: map[string]*huma.MediaType{JSONType: {Schema: schema}}}}
 	return op
 }
@@ -210,10 +239,11 @@ func (t *Table) jsonOperation(s *Spec, out any) huma.Operation {
 func Handle[I, O any](t *Table, e *Endpoint[I, O], method any) {
 	var fn func(context.Context, *I) (O, error)
 	t.Bind(&e.Spec, &fn, method)
-	t.Add(e.Spec)
-	huma.Register(t.huma, t.jsonOperation(&e.Spec, (*O)(nil)), func(ctx context.Context, in *I) (*response, error) {
-		out, err := fn(ctx, in)
-		return respond(ctx, out, err)
+	t.register(&e.Spec, func(api huma.API) {
+		huma.Register(api, e.Spec.jsonOperation(api, (*O)(nil)), func(ctx context.Context, in *I) (*response, error) {
+			out, err := fn(ctx, in)
+			return respond(ctx, out, err)
+		})
 	})
 }
 
@@ -221,12 +251,13 @@ func Handle[I, O any](t *Table, e *Endpoint[I, O], method any) {
 func Perform[I any](t *Table, e *Endpoint[I, NoContent], method any) {
 	var fn func(context.Context, *I) error
 	t.Bind(&e.Spec, &fn, method)
-	t.Add(e.Spec)
-	huma.Register(t.huma, e.Spec.operation(http.StatusNoContent), func(ctx context.Context, in *I) (*struct{}, error) {
-		if err := fn(ctx, in); err != nil {
-			return nil, problemOf(err, RequestID(ctx))
-		}
-		return nil, nil
+	t.register(&e.Spec, func(api huma.API) {
+		huma.Register(api, e.Spec.operation(http.StatusNoContent), func(ctx context.Context, in *I) (*struct{}, error) {
+			if err := fn(ctx, in); err != nil {
+				return nil, problemOf(err, RequestID(ctx))
+			}
+			return nil, nil
+		})
 	})
 }
 
@@ -234,11 +265,7 @@ func Perform[I any](t *Table, e *Endpoint[I, NoContent], method any) {
 func Stream[I, O any](t *Table, e *Endpoint[I, O], f Format, method any) {
 	var fn func(context.Context, *I, *StreamWriter) error
 	t.Bind(&e.Spec, &fn, method)
-	t.Add(e.Spec)
-	op := e.Spec.operation(http.StatusOK)
-	op.Responses = map[string]*huma.Response{"200": {Description: f.Description,
-		Content: map[string]*huma.MediaType{f.MediaType: {Schema: &huma.Schema{Type: huma.TypeString}}}}}
-	huma.Register(t.huma, op, func(_ context.Context, in *I) (*huma.StreamResponse, error) {
+	handler := func(_ context.Context, in *I) (*huma.StreamResponse, error) {
 		return &huma.StreamResponse{Body: func(hc huma.Context) {
 			c := humaecho.Unwrap(hc)
 			err := ServeStream(c, f, func(ctx context.Context, w *StreamWriter) error { return fn(ctx, in, w) })
@@ -246,6 +273,12 @@ func Stream[I, O any](t *Table, e *Endpoint[I, O], f Format, method any) {
 				setFailure(c, err)
 			}
 		}}, nil
+	}
+	t.register(&e.Spec, func(api huma.API) {
+		op := e.Spec.operation(http.StatusOK)
+		op.Responses = map[string]*huma.Response{"200": {Description: f.Description,
+			Content: map[string]*huma.MediaType{f.MediaType: {Schema: &huma.Schema{Type: huma.TypeString}}}}}
+		huma.Register(api, op, handler)
 	})
 }
 
@@ -258,8 +291,13 @@ func Raw(t *Table, s Spec, responses map[string]*huma.Response, fn func(echo.Con
 		}
 		return fn(c)
 	})
+	t.operations = append(t.operations, func(api huma.API) { s.describeRaw(api.OpenAPI(), responses) })
+}
+
+func (s *Spec) describeRaw(doc *huma.OpenAPI, responses map[string]*huma.Response) {
 	op := s.operation(http.StatusOK)
-	op.Responses = responses
+	op.Responses = map[string]*huma.Response{}
+	maps.Copy(op.Responses, responses) // routes share the map, and huma adds to it
 	if strings.Contains(s.Path, "{app}") {
 		op.Parameters = []*huma.Param{{Name: "app", In: "path", Required: true, Schema: &huma.Schema{Type: huma.TypeString}}}
 	}
@@ -270,9 +308,9 @@ func Raw(t *Table, s Spec, responses map[string]*huma.Response, fn func(echo.Con
 		op.RequestBody.Content[mediaType] = &huma.MediaType{Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}
 	}
 	if s.Describe != nil {
-		s.Describe(&op, t.huma.OpenAPI().Components.Schemas)
+		s.Describe(&op, doc.Components.Schemas)
 	}
-	t.huma.OpenAPI().AddOperation(&op)
+	doc.AddOperation(&op)
 }
 
 // Foreign registers a route of another protocol, which the API's description leaves
