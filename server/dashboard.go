@@ -25,8 +25,7 @@ func newDashboard(c Config, log *slog.Logger, id cluster.ClusterID, routes []res
 	if err != nil {
 		return nil, err
 	}
-	// Parsing templates and packing assets takes a third of the CPU time of a start, and many servers never show a
-	// page.
+	// Many servers never show a page.
 	load := sync.OnceValues(func() (http.Handler, error) {
 		return ui.New(ui.Config{API: client, Routes: routes, Cluster: id, Logger: c.Logger})
 	})

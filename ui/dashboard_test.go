@@ -21,3 +21,13 @@ func TestStreamReportsEndedSession(t *testing.T) {
 		t.Errorf("status %d, %q: %s", w.Code, w.Header().Get("Content-Type"), w.Body)
 	}
 }
+
+func TestEveryPageParses(t *testing.T) {
+	d, err := New(Config{Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := d.CheckTemplates(); err != nil {
+		t.Error(err)
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"path"
 	"strings"
+	"sync"
 )
 
 //go:embed assets
@@ -19,7 +20,8 @@ var assetFiles embed.FS
 // each other by relative URL.
 type asset struct {
 	address, media string
-	plain, gzipped []byte
+	plain          []byte
+	gzipped        func() []byte // compresses at its first call
 }
 
 // assets indexes the files by URL, and their URLs by name.
@@ -42,22 +44,20 @@ func loadAssets() (*assets, error) {
 		if err != nil {
 			return err
 		}
-		var packed bytes.Buffer
-		z, err := gzip.NewWriterLevel(&packed, gzip.BestCompression)
-		if err != nil {
-			return err
-		}
-		if _, err := z.Write(text); err != nil {
-			return err
-		}
-		if err := z.Close(); err != nil {
-			return err
-		}
 		name := path.Base(file)
-		a := &asset{address: "/assets/" + sum + "/" + name, media: mediaOf(name), plain: text, gzipped: packed.Bytes()}
+		a := &asset{address: "/assets/" + sum + "/" + name, media: mediaOf(name), plain: text,
+			gzipped: sync.OnceValue(func() []byte { return compress(text) })}
 		all.files[a.address], all.addresses[name] = a, a.address
 		return nil
 	})
+}
+
+func compress(text []byte) []byte {
+	var packed bytes.Buffer
+	z, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // the level is valid
+	_, _ = z.Write(text)                                       // a Buffer never fails
+	_ = z.Close()
+	return packed.Bytes()
 }
 
 // hashOf returns a short hash of all files.
@@ -88,7 +88,7 @@ func (a *assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Vary", "Accept-Encoding")
 	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
 		h.Set("Content-Encoding", "gzip")
-		body = f.gzipped
+		body = f.gzipped()
 	}
 	_, _ = w.Write(body) // fails only if the browser has left
 }

@@ -10,7 +10,7 @@ func TestAssetsStaySmall(t *testing.T) {
 	}
 	sizes := map[string]int{}
 	for _, f := range files.files {
-		sizes[f.media] += len(f.gzipped)
+		sizes[f.media] += len(f.gzipped())
 	}
 	t.Log(sizes)
 	if js, css := sizes[mediaOf("x.js")], sizes[mediaOf("x.css")]; js == 0 || js > 60<<10 || css == 0 || css > 20<<10 {

@@ -40,7 +40,8 @@ type Site struct {
 	uploads map[string]bool
 	// sources are the file systems from which New parses pages.
 	sources []fs.FS
-	pages   map[string]*template.Template
+	pages   map[string]pageLoader
+	parts   *template.Template // those that all pages share
 	queries queryCache
 }
 
@@ -62,7 +63,10 @@ func New(c Config, features ...func(*Site)) (*Site, error) {
 	for _, register := range features {
 		register(s)
 	}
-	s.pages, err = loadPages(files, s.sources)
+	if s.pages, err = loadPages(files, s.sources); err != nil {
+		return nil, err
+	}
+	s.parts, err = s.pages["problem"]()
 	return s, err
 }
 

@@ -2,12 +2,14 @@ package web
 
 import (
 	"embed"
+	"errors"
 	"fmt"
 	"html/template"
 	"io/fs"
 	"path"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"paas/api"
@@ -20,15 +22,18 @@ import (
 //go:embed pages
 var pageFiles embed.FS
 
-// loadPages parses each page together with the frame, the shared parts and the parts of its own feature.
-func loadPages(files *assets, sources []fs.FS) (map[string]*template.Template, error) {
+// pageLoader returns the templates of a page: its own, the frame, the shared parts and the parts of its feature. It parses
+// them at its first call, because each page needs a copy of all shared parts, and most pages are never shown.
+type pageLoader func() (*template.Template, error)
+
+func loadPages(files *assets, sources []fs.FS) (map[string]pageLoader, error) {
 	const parts = "pages/parts.html"
 	shared, err := template.New("shared").Funcs(functions(files)).ParseFS(pageFiles, "pages/frame.html", "pages/shared*.html")
 	if err != nil {
 		return nil, err
 	}
 	removeIndentation(shared)
-	all := map[string]*template.Template{}
+	all := map[string]pageLoader{}
 	for _, source := range sources {
 		names, err := fs.Glob(source, "pages/*.html")
 		if err != nil {
@@ -46,21 +51,37 @@ func loadPages(files *assets, sources []fs.FS) (map[string]*template.Template, e
 			if all[name] != nil {
 				return nil, fmt.Errorf("two templates are named %s", name)
 			}
-			t, err := shared.Clone()
-			if err != nil {
-				return nil, err
-			}
-			if all[name], err = t.ParseFS(source, append(common, file)...); err != nil {
-				return nil, err
-			}
-			removeIndentation(t)
+			all[name] = sync.OnceValues(func() (*template.Template, error) {
+				return parsePage(shared, source, slices.Concat(common, []string{file}))
+			})
 		}
 	}
 	return all, nil
 }
 
+func parsePage(shared *template.Template, source fs.FS, files []string) (*template.Template, error) {
+	t, err := shared.Clone()
+	if err != nil {
+		return nil, err
+	}
+	if _, err := t.ParseFS(source, files...); err != nil {
+		return nil, err
+	}
+	removeIndentation(t)
+	return t, nil
+}
+
+// CheckTemplates parses all pages. Otherwise a syntax error shows only when its page is requested.
+func (s *Site) CheckTemplates() (err error) {
+	for _, load := range s.pages {
+		_, failed := load()
+		err = errors.Join(err, failed)
+	}
+	return err
+}
+
 // Part returns a template that pages/shared.html defines.
-func (s *Site) Part(name string) *template.Template { return s.pages["problem"].Lookup(name) }
+func (s *Site) Part(name string) *template.Template { return s.parts.Lookup(name) }
 
 // functions returns the functions of the templates.
 func functions(files *assets) template.FuncMap {

@@ -93,7 +93,11 @@ func (s *Site) render(w http.ResponseWriter, r *http.Request, v *Visit, page *Vi
 // Send responds with the template part of a page. Pages of signed-in users do not need it.
 func (s *Site) Send(w http.ResponseWriter, r *http.Request, page, part string, data any, status int) {
 	var body bytes.Buffer
-	if err := s.pages[page].ExecuteTemplate(&body, part, data); err != nil {
+	t, err := s.pages[page]()
+	if err == nil {
+		err = t.ExecuteTemplate(&body, part, data)
+	}
+	if err != nil {
 		s.Log.Error("cannot render page", "page", page, "err", err)
 		http.Error(w, "Cannot show this page. See the server's log for details.", http.StatusInternalServerError)
 		return
