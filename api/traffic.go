@@ -66,6 +66,13 @@ type ChangeTraffic struct {
 	Unblock    *Denied   `json:"unblock,omitempty" doc:"Entries to remove from the denylists"`
 }
 
+// Denied has entries of an app's denylists.
+type Denied struct {
+	Addresses []string `json:"addresses,omitempty" doc:"IP addresses and ranges"`
+	Agents    []string `json:"agents,omitempty" doc:"Parts of user agents"`
+	Paths     []string `json:"paths,omitempty" doc:"Path prefixes"`
+}
+
 var (
 	showTrafficRoute = rest.Declare[inApp, *TrafficInfo]("GET /v1/apps/{app}/traffic", "show-traffic",
 		"Show an app's traffic settings", rest.OnApp(cluster.RoleViewer))

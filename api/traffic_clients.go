@@ -1,49 +1,14 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
-	"strings"
 
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/logline"
 )
-
-// Denied has entries of an app's denylists.
-type Denied struct {
-	Addresses []string `json:"addresses,omitempty" doc:"IP addresses and ranges"`
-	Agents    []string `json:"agents,omitempty" doc:"Parts of user agents"`
-	Paths     []string `json:"paths,omitempty" doc:"Path prefixes"`
-}
-
-func (in ChangeTraffic) applyClients(rules *cluster.TrafficRules) error {
-	var addresses, agents, paths, logging error
-	add, remove := cmp.Or(in.Block, &Denied{}), cmp.Or(in.Unblock, &Denied{})
-	prefixes := func(words []string) ([]string, error) { return cluster.ParsePrefixes("deny", words) }
-	rules.Deny, addresses = editList(rules.Deny, add.Addresses, remove.Addresses, prefixes)
-	rules.DenyAgents, agents = editList(*cmp.Or(in.DenyAgents, &rules.DenyAgents), add.Agents, remove.Agents, cluster.ParseDeniedAgents)
-	rules.DenyPaths, paths = editList(*cmp.Or(in.DenyPaths, &rules.DenyPaths), add.Paths, remove.Paths, cluster.ParseDeniedPaths)
-	if in.LogAddress != nil {
-		rules.LogAddress, logging = cluster.ParseAddressLogging(*in.LogAddress)
-	}
-	return cmp.Or(addresses, agents, paths, logging)
-}
-
-// editList does not modify list.
-func editList(list, add, remove []string, parse func([]string) ([]string, error)) ([]string, error) {
-	remove, err := parse(remove)
-	if err != nil {
-		return nil, err
-	}
-	kept := slices.DeleteFunc(slices.Clone(list), func(entry string) bool {
-		return slices.ContainsFunc(remove, func(other string) bool { return strings.EqualFold(entry, other) })
-	})
-	return parse(append(kept, add...))
-}
 
 // ClientField is a field of the request log that tells clients apart.
 type ClientField string

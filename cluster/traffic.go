@@ -62,12 +62,18 @@ const maxPrefixes = 500
 
 // Equal reports whether t and u are the same rules.
 func (t TrafficRules) Equal(u TrafficRules) bool {
-	same := slices.Equal(t.Allow, u.Allow) && slices.Equal(t.Deny, u.Deny) && slices.Equal(t.Headers, u.Headers) &&
-		slices.Equal(t.Except, u.Except) && slices.Equal(t.DenyAgents, u.DenyAgents) && slices.Equal(t.DenyPaths, u.DenyPaths)
-	t.DenyAgents, u.DenyAgents, t.DenyPaths, u.DenyPaths = nil, nil, nil, nil
-	t.Headers, u.Headers, t.Except, u.Except = nil, nil, nil, nil
-	t.Allow, t.Deny, u.Allow, u.Deny = nil, nil, nil, nil
-	return same && reflect.DeepEqual(t, u)
+	other := reflect.ValueOf(u)
+	for field, a := range reflect.ValueOf(t).Fields() {
+		b := other.FieldByIndex(field.Index)
+		if list, ok := reflect.TypeAssert[[]string](a); ok {
+			if !slices.Equal(list, b.Interface().([]string)) { // nil equals an empty list
+				return false
+			}
+		} else if !a.Equal(b) {
+			return false
+		}
+	}
+	return true
 }
 
 // SameTraffic reports whether a and b are both nil or equal.
@@ -201,7 +207,7 @@ func (t *TrafficRules) Validate() error {
 			}
 		}
 	}
-	return cmp.Or(t.Rate.validate(), t.validateHTTP(), t.validateSignIn(), t.validateClients())
+	return cmp.Or(t.Rate.validate(), t.validateHTTP(), t.validateSignIn(), t.validateDenylists(), t.LogAddress.validate())
 }
 
 // ParsePrefix parses an address or a CIDR range and returns it in canonical form: "192.0.2.7" becomes 192.0.2.7/32.

@@ -24,7 +24,7 @@ const (
 
 // RouterLevel returns the lowest feature level of a router that applies all of t, or 0. t may be nil.
 func (t *TrafficRules) RouterLevel() int {
-	if t != nil && (len(t.DenyAgents)+len(t.DenyPaths) > 0 || t.LogAddress != LogFullAddress) {
+	if t != nil && t.hasClientRules() {
 		return LevelClientRules
 	}
 	if t != nil && (t.SignIn || len(t.Except) > 0 || len(t.HTTPSettings()) > 0) {

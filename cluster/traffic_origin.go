@@ -32,39 +32,38 @@ func (t TrafficRules) WithFile(file *TrafficRules) TrafficRules {
 	}
 	all, access := t.With(TrafficRules{}, *file), t.restrictedBy(file)
 	all.User, all.PasswordHash, all.SignIn, all.Except, all.Allow = t.User, t.PasswordHash, access.SignIn, access.Except, access.Allow
-	all.Deny, all.Headers = unionOf(t.Deny, file.Deny), MergeHeaders(t.Headers, file.Headers)
-	all.DenyAgents, all.DenyPaths, all.LogAddress = access.DenyAgents, access.DenyPaths, access.LogAddress
+	all.Headers, all.LogAddress = MergeHeaders(t.Headers, file.Headers), access.LogAddress
+	for _, l := range Denylists() {
+		*l.Entries(&all) = unionOf(*l.Entries(&t), *l.Entries(file))
+	}
 	return all
 }
 
 // AfterCommand returns t, the rules that were set by command, once another command has changed the app's combined rules from
 // was to now. Entries of lists that it has left alone still belong to the file.
 func (t TrafficRules) AfterCommand(was, now TrafficRules) TrafficRules {
-	own := func(had, before, after []string) (kept []string) {
-		for _, entry := range after {
-			if slices.Contains(had, entry) || !slices.Contains(before, entry) {
-				kept = append(kept, entry)
-			}
-		}
-		return kept
-	}
 	next := t.With(was, now)
-	if !slices.Equal(was.Deny, now.Deny) {
-		next.Deny = own(t.Deny, was.Deny, now.Deny)
+	for _, l := range Denylists() {
+		*l.Entries(&next) = ownEntries(*l.Entries(&t), *l.Entries(&was), *l.Entries(&now))
 	}
-	if !slices.Equal(was.DenyAgents, now.DenyAgents) {
-		next.DenyAgents = own(t.DenyAgents, was.DenyAgents, now.DenyAgents)
-	}
-	if !slices.Equal(was.DenyPaths, now.DenyPaths) {
-		next.DenyPaths = own(t.DenyPaths, was.DenyPaths, now.DenyPaths)
-	}
-	if !slices.Equal(was.Headers, now.Headers) {
-		next.Headers = own(t.Headers, was.Headers, now.Headers)
-	}
+	next.Headers = ownEntries(t.Headers, was.Headers, now.Headers)
 	if t.SignIn || was.SignIn != now.SignIn || !slices.Equal(was.Except, now.Except) {
 		next.SignIn, next.Except = now.SignIn, now.Except
 	}
 	return next
+}
+
+// ownEntries returns the entries of a list that belong to commands, once the combined list has changed from was to now.
+func ownEntries(own, was, now []string) (kept []string) {
+	if slices.Equal(was, now) {
+		return own
+	}
+	for _, entry := range now {
+		if slices.Contains(own, entry) || !slices.Contains(was, entry) {
+			kept = append(kept, entry)
+		}
+	}
+	return kept
 }
 
 func unionOf(a, b []string) []string {

@@ -55,10 +55,7 @@ func denylistVerb(name, summary string, changeOf func(*api.Denied) api.ChangeTra
 			return cluster.Invalid("traffic", "nothing was changed").Because("no address, path or user agent was given").
 				WithFix("find the busiest clients", "paas traffic clients")
 		}
-		if err := changeOf(d).ApplyTo(&cluster.TrafficRules{}); err != nil {
-			return withAgentFix(err, line+" --agent ExampleBot")
-		}
-		return changeTraffic(ctx, in, changeOf(d))
+		return withAgentFix(changeTraffic(ctx, in, changeOf(d)), line+" --agent ExampleBot")
 	}
 	return &command.Verb{Name: name, Summary: summary, Args: "[ADDRESS|PATH]...", Takes: command.ZeroOrMore,
 		Needs: command.NeedsApp, Changes: true, Run: run,
@@ -72,19 +69,6 @@ func withAgentFix(err error, line string) error {
 		return e.WithFix("write it like 192.0.2.7 or 192.0.2.0/24; for a user agent", "%s", line)
 	}
 	return err
-}
-
-func readDenyFlags(in *command.Invocation, change *api.ChangeTraffic) error {
-	if in.IsSet("deny-agent") {
-		change.DenyAgents = new(in.Context.StringSlice("deny-agent")) // a value may contain commas
-	}
-	if !in.IsSet("deny-path") {
-		return nil
-	}
-	if change.DenyPaths = new(in.StringSlice("deny-path")); len(*change.DenyPaths) == 0 {
-		return cluster.Invalid("deny-path", "--deny-path needs a path").WithFix("to remove all", "paas traffic unset deny-path")
-	}
-	return nil
 }
 
 func listClients(ctx context.Context, in *command.Invocation) error {

@@ -113,14 +113,8 @@ func (c appChange) compareRules(was, now *cluster.TrafficRules) {
 	case !cluster.PrefixesCover(was.Allow, now.Allow):
 		c.add(Opens, "allow", "widens the allowlist of %s to %.200s", c.name, strings.Join(now.Allow, ", "))
 	}
-	if !cluster.PrefixesCover(now.Deny, was.Deny) {
-		c.add(Opens, "deny", "admits addresses that %s has denied", c.name)
-	}
-	if !now.DeniesAgents(was.DenyAgents...) {
-		c.add(Opens, "deny-agent", "admits user agents that %s has denied", c.name)
-	}
-	if !now.DeniesPaths(was.DenyPaths...) {
-		c.add(Opens, "deny-path", "serves paths that %s has denied", c.name)
+	for _, list := range now.Lifted(was) {
+		c.add(Opens, list.Name, "admits %s that %s has denied", list.Subject, c.name)
 	}
 	if was.User != "" && now.User == "" {
 		c.add(Opens, "basic auth", "removes the password of %s", c.name)

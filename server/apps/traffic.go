@@ -79,9 +79,7 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 			return nil, err
 		}
 	}
-	set := command.SetTraffic{By: s.By(ctx), App: name, Rules: &info.TrafficRules, Expected: &was, Claim: &cluster.TrafficRules{}}
-	_ = api.ChangeTraffic{Allow: in.Allow, Deny: in.Deny, SignIn: in.SignIn, Block: in.Block, LogAddress: in.LogAddress,
-		DenyAgents: in.DenyAgents, DenyPaths: in.DenyPaths}.ApplyTo(set.Claim) // in is valid
+	set := command.SetTraffic{By: s.By(ctx), App: name, Rules: &info.TrafficRules, Expected: &was, Claim: in.Restrictions()}
 	if _, err := s.Store.Propose(ctx, set); err != nil {
 		return nil, err
 	}

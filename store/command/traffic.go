@@ -74,9 +74,9 @@ func (c SetTraffic) ownRules(s *cluster.State, app *cluster.App, was, now cluste
 		if len(c.Claim.Allow) > 0 {
 			was.Allow = nil
 		}
-		was.Deny = unclaimed(was.Deny, c.Claim.Deny)
-		was.DenyAgents = unclaimed(was.DenyAgents, c.Claim.DenyAgents)
-		was.DenyPaths = unclaimed(was.DenyPaths, c.Claim.DenyPaths)
+		for _, l := range cluster.Denylists() {
+			*l.Entries(&was) = unclaimed(*l.Entries(&was), *l.Entries(c.Claim))
+		}
 		if c.Claim.LogAddress != cluster.LogFullAddress {
 			was.LogAddress = cluster.LogFullAddress
 		}

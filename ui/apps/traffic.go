@@ -3,7 +3,6 @@ package apps
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"paas/api"
 	"paas/ui/advice"
@@ -13,35 +12,22 @@ import (
 
 // changeTraffic sets the access rules except the password, which has forms of its own.
 func changeTraffic(ctx context.Context, v *web.Visit) (*web.View, error) {
-	words := func(name string) *[]string {
-		list := strings.FieldsFunc(v.Request.PostFormValue(name), func(r rune) bool {
-			return r == ',' || r == ' ' || r == '\n' || r == '\r'
-		})
-		return &list
-	}
-	rate, sticky := strings.TrimSpace(v.Request.PostFormValue("rate")), v.Request.PostFormValue("sticky") != ""
-	change := api.ChangeTraffic{Allow: words("allow"), Deny: words("deny"), Rate: &rate, Sticky: &sticky}
-	if v.Request.PostForm.Has("deny-agent") { // a page that was loaded before an upgrade lacks these fields
-		change.DenyPaths, change.DenyAgents = words("deny-path"), &[]string{}
-		for line := range strings.Lines(v.Request.PostFormValue("deny-agent")) {
-			if line = strings.TrimSpace(line); line != "" {
-				*change.DenyAgents = append(*change.DenyAgents, line)
-			}
-		}
+	f := v.Form()
+	change := api.ChangeTraffic{Allow: wholeList(f.List("allow")), Deny: wholeList(f.List("deny")), Rate: new(f.Text("rate")), Sticky: new(f.Text("sticky") != "")}
+	if f.Has("deny-agent") { // a page that was loaded before an upgrade lacks these fields
+		change.DenyAgents, change.DenyPaths = wholeList(f.Lines("deny-agent")), wholeList(f.List("deny-path"))
 	}
 	return saveTraffic(ctx, v, change, "Access rules saved")
 }
 
+// wholeList returns the field that replaces a list. It is never null in JSON, which would keep the list.
+func wholeList(entries []string) *[]string { return new(append([]string{}, entries...)) }
+
 // changeLimits sets the timeouts, limits and response headers.
 func changeLimits(ctx context.Context, v *web.Visit) (*web.View, error) {
-	change := api.ChangeTraffic{Headers: &[]string{}}
+	change := api.ChangeTraffic{Headers: wholeList(v.Form().Lines("header"))}
 	for name, field := range change.Limits() {
-		*field = new(strings.TrimSpace(v.Request.PostFormValue(name)))
-	}
-	for line := range strings.Lines(v.Request.PostFormValue("header")) {
-		if line = strings.TrimSpace(line); line != "" {
-			*change.Headers = append(*change.Headers, line)
-		}
+		*field = new(v.Form().Text(name))
 	}
 	return saveTraffic(ctx, v, change, "Limits and headers saved")
 }
@@ -51,8 +37,7 @@ func changeSignIn(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if v.Request.PostFormValue("off") != "" {
 		return saveTraffic(ctx, v, api.ChangeTraffic{SignIn: new(false)}, "Sign-in is off")
 	}
-	paths := strings.Fields(strings.ReplaceAll(v.Request.PostFormValue("except"), ",", " "))
-	return saveTraffic(ctx, v, api.ChangeTraffic{SignIn: new(true), Except: &paths}, "Sign-in is required")
+	return saveTraffic(ctx, v, api.ChangeTraffic{SignIn: new(true), Except: wholeList(v.Form().List("except"))}, "Sign-in is required")
 }
 
 // saveTraffic makes a change, and shows the server's warnings.

@@ -42,6 +42,5 @@ func TrafficWarnings(st *cluster.State, app *cluster.App) (warnings cluster.Fixe
 // restores it.
 func LacksFileRestrictions(st *cluster.State, app *cluster.App) bool {
 	file, rules := st.FileTraffic(app), cmp.Or(app.Traffic, &cluster.TrafficRules{})
-	return file != nil && (file.SignIn && !rules.SignIn || len(file.Allow) > 0 && len(rules.Allow) == 0 ||
-		!cluster.PrefixesCover(rules.Deny, file.Deny) || !rules.DeniesAgents(file.DenyAgents...) || !rules.DeniesPaths(file.DenyPaths...))
+	return file != nil && (file.SignIn && !rules.SignIn || len(file.Allow) > 0 && len(rules.Allow) == 0 || len(rules.Lifted(file)) > 0)
 }

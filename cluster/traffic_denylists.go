@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"net/netip"
 	"slices"
 	"strings"
 
@@ -16,42 +15,32 @@ const (
 	maxDenied = 100
 )
 
-// AddressLogging is how much of a client's address is logged.
-type AddressLogging string
-
-// The values of TrafficRules.LogAddress.
-const (
-	LogFullAddress  AddressLogging = ""
-	LogShortAddress AddressLogging = "short" // the /24 of IPv4, or the /48 of IPv6
-	LogNoAddress    AddressLogging = "none"
-)
-
-// ParseAddressLogging parses "full", "short" or "none".
-func ParseAddressLogging(text string) (AddressLogging, error) {
-	switch l := AddressLogging(text); l {
-	case "full":
-		return LogFullAddress, nil
-	case LogFullAddress, LogShortAddress, LogNoAddress:
-		return l, nil
-	}
-	return "", Invalid("log-address", "log-address %s is not valid", Quote(text)).Because("it must be full, short or none").
-		WithFlags("for example", "log-address=short")
+// Denylist describes one of the lists of TrafficRules whose entries refuse requests. The entries of a file and those of commands
+// add up, and removing one is an effect that needs consent.
+type Denylist struct {
+	// Name is that of the rule's flag, and Subject is what it denies.
+	Name, Subject string
+	// Entries returns the field of t.
+	Entries func(t *TrafficRules) *[]string
+	// Parse checks entries. Its result is sorted and has no duplicates.
+	Parse func(entries []string) ([]string, error)
+	// covers reports whether outer denies every request that inner does.
+	covers func(outer, inner []string) bool
 }
 
-// Apply returns what may be logged of an address: itself, a CIDR range, or "".
-func (l AddressLogging) Apply(address string) string {
-	if l == LogFullAddress {
-		return address
+// Denylists returns all denylists.
+func Denylists() []Denylist {
+	parseAddresses := func(words []string) ([]string, error) { return ParsePrefixes("deny", words) }
+	return []Denylist{
+		{"deny", "addresses", func(t *TrafficRules) *[]string { return &t.Deny }, parseAddresses, PrefixesCover},
+		{"deny-agent", "user agents", func(t *TrafficRules) *[]string { return &t.DenyAgents }, ParseDeniedAgents, agentsCover},
+		{"deny-path", "paths", func(t *TrafficRules) *[]string { return &t.DenyPaths }, ParseDeniedPaths, pathsCover},
 	}
-	a, err := netip.ParseAddr(address)
-	if err != nil || l != LogShortAddress {
-		return ""
-	}
-	bits := 48
-	if a = a.Unmap(); a.Is4() {
-		bits = 24
-	}
-	return netip.PrefixFrom(a, bits).Masked().String()
+}
+
+// Lifted returns the denylists of t that admit a request which those of was refuse.
+func (t *TrafficRules) Lifted(was *TrafficRules) []Denylist {
+	return slices.DeleteFunc(Denylists(), func(l Denylist) bool { return l.covers(*l.Entries(t), *l.Entries(was)) })
 }
 
 func printableASCII(s string) bool {
@@ -92,25 +81,24 @@ func limitDenied(name string, all []string) ([]string, error) {
 	return all, nil
 }
 
-func (t *TrafficRules) validateClients() error {
-	_, agents := ParseDeniedAgents(t.DenyAgents)
-	_, paths := ParseDeniedPaths(t.DenyPaths)
-	parsed, logging := ParseAddressLogging(string(t.LogAddress))
-	if logging == nil && parsed != t.LogAddress {
-		logging = Invalid("log-address", "log-address is not in canonical form").WithHint("omit it to log the full address")
+func (t *TrafficRules) validateDenylists() error {
+	for _, l := range Denylists() {
+		if _, err := l.Parse(*l.Entries(t)); err != nil {
+			return err
+		}
 	}
-	return cmp.Or(agents, paths, logging)
+	return nil
 }
 
 // DeniesAgents reports whether t denies all user agents that contain one of texts.
-func (t *TrafficRules) DeniesAgents(texts ...string) bool {
-	return allMatch(t.DenyAgents, texts, strings.Contains)
-}
+func (t *TrafficRules) DeniesAgents(texts ...string) bool { return agentsCover(t.DenyAgents, texts) }
 
 // DeniesPaths reports whether t denies all of the prefixes.
-func (t *TrafficRules) DeniesPaths(prefixes ...string) bool {
-	return allMatch(t.DenyPaths, prefixes, urlpath.HasPrefix)
-}
+func (t *TrafficRules) DeniesPaths(prefixes ...string) bool { return pathsCover(t.DenyPaths, prefixes) }
+
+func agentsCover(outer, inner []string) bool { return allMatch(outer, inner, strings.Contains) }
+
+func pathsCover(outer, inner []string) bool { return allMatch(outer, inner, urlpath.HasPrefix) }
 
 func allMatch(rules, values []string, matches func(value, rule string) bool) bool {
 	for _, value := range values {
@@ -121,10 +109,15 @@ func allMatch(rules, values []string, matches func(value, rule string) bool) boo
 	return true
 }
 
+// hasClientRules reports whether t has a rule that needs LevelClientRules.
+func (t *TrafficRules) hasClientRules() bool {
+	return len(t.DenyAgents)+len(t.DenyPaths) > 0 || t.LogAddress != LogFullAddress
+}
+
 // addClientRules adds the denied user agents and paths of other, and its LogAddress if that logs less. It reports whether
 // other has any of these rules.
 func (t *TrafficRules) addClientRules(other *TrafficRules) bool {
-	if other.RouterLevel() < LevelClientRules {
+	if !other.hasClientRules() {
 		return false
 	}
 	t.DenyAgents, t.DenyPaths = unionOf(t.DenyAgents, other.DenyAgents), unionOf(t.DenyPaths, other.DenyPaths)
