@@ -52,6 +52,10 @@ D
   build ruby:3.4 <<D
 FROM ruby:3.4-slim
 RUN $(apt_install ruby-dev "$(full_packages)")
+# The gem pg is a copy, so it reaches an app's image as an installed gem does, and paas has to add libpq.
+RUN $(apt_install ruby-pg) && cd /usr/local/bundle/ruby/* && cp /usr/share/rubygems-integration/*/specifications/pg-*.gemspec specifications/ \\
+ && lib=gems/\$(basename specifications/pg-*.gemspec .gemspec)/lib && mkdir -p "\$lib" \\
+ && cp -r /usr/lib/ruby/vendor_ruby/pg* /usr/lib/*/ruby/vendor_ruby/*/pg* "\$lib/"
 D
   # "rails new" writes Debian's version into .ruby-version and into its Dockerfile.
   docker tag ruby:3.4 ruby:3.3
