@@ -49,6 +49,10 @@ languages: build ## apps of every language that paas writes Dockerfiles for, on 
 	PAAS_LANGUAGES_TABLE=1 PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker,languages -count=1 -timeout 90m -v ./test/languages
 	go test -tags docker,languages -count=1 -run Docker ./builder/recipe
 
+guides: build ## the commands of docs/frameworks, with the real frameworks; needs micromamba
+	@scripts/images postgres postgres18 newnode newpython ruby
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,generators -count=1 -timeout 60m -run FrameworkGuides -v ./test/e2e
+
 generators: build ## apps of the frameworks' own generators, deployed with git push; needs micromamba, takes long
 	@scripts/images all postgres newnode django ruby
 	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker,languages,generators -count=1 -timeout 60m -run Generators -v ./test/languages

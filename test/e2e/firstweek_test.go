@@ -16,7 +16,8 @@ import (
 )
 
 // TestFirstWeek runs each command that the README and the pages of docs show after "$ ", in the order of the table of
-// contents, and then the shell scripts. TestTutorial, TestClusterDocument and TestDatabases run the pages about other apps.
+// contents, and then the shell scripts. TestTutorial, TestClusterDocument and TestDatabases run the pages about other apps,
+// and TestFrameworkGuides those in docs/frameworks.
 // The commands of failover-address.md need a network of routers, so the drills of the floating address and DNS run those.
 func TestFirstWeek(t *testing.T) {
 	t.Parallel()
@@ -25,7 +26,8 @@ func TestFirstWeek(t *testing.T) {
 	pages := []string{"README.md"}
 	for _, group := range docs.Index() {
 		for _, page := range group.Pages {
-			if !slices.Contains([]string{"cluster.md", "databases.md", "failover-address.md", "processes.md", "tutorial.md"}, page.Ref) {
+			elsewhere := []string{"cluster.md", "databases.md", "failover-address.md", "processes.md", "tutorial.md"}
+			if !slices.Contains(elsewhere, page.Ref) && !strings.HasPrefix(page.File, "frameworks/") {
 				pages = append(pages, "docs/"+page.File)
 			}
 		}

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"cmp"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -55,17 +56,29 @@ func TestTutorial(t *testing.T) {
 	}
 }
 
+// answer is a line that a user types once a program has printed a prompt.
+type answer struct{ prompt, text string }
+
 // typeLine runs a command line on a terminal, where tables have the headers and marks that a user sees.
-func (h *host) typeLine(dir, line string) (output string, code int) {
+func (h *host) typeLine(dir, line string, answers ...answer) (output string, code int) {
 	h.t.Helper()
 	const end = "[end of output]"
 	shell := *h
 	shell.bin = "env"
 	p := newTypist(h.t, &shell, dir, end, "PATH="+filepath.Dir(h.bin)+":"+os.Getenv("PATH"), "LANG=C.UTF-8", "TERM=xterm",
 		"PAAS_PROGRESS=plain", "PAAS_BUCKET_SECRET=secret", "bash", "-c", "trap \"echo '"+end+"'\" EXIT; "+line)
+	for _, a := range answers {
+		h.await(line+" prints "+a.prompt, time.Minute, func() string {
+			if said := p.said.String(); !strings.Contains(said, a.prompt) {
+				return "it has printed:\n" + said
+			}
+			return ""
+		})
+		p.types(a.text + "\r")
+	}
 	select {
 	case <-p.said.seen:
-	case <-time.After(3 * time.Minute):
+	case <-time.After(cmp.Or(h.commandTime, 3*time.Minute)):
 		h.t.Fatalf("%s does not end:\n%s", line, p.said)
 	}
 	output, _, _ = strings.Cut(p.said.String(), end)
