@@ -43,7 +43,7 @@ func FromHeroku(app *heroku.App) (Project, error) {
 		}
 	}
 	if app.Stack.Name == "container" {
-		b.note(service, "heroku.yml is not read; the Dockerfile in the root of the repository is built")
+		b.note(service, "it uses the container stack, so a push builds what heroku.yml names, or else the Dockerfile in the root of the repository")
 	}
 	if n := len(app.Drains); n > 0 {
 		b.note(service, "its log drains are not moved; add them again: paas drains add URL")
