@@ -58,6 +58,14 @@ func operationsOf(t *testing.T, routes []rest.Route) map[string][]string {
 		t.Fatal(err)
 	}
 	all := map[string][]string{}
+	record(t, all, "", client, called)
+	record(t, all, "For.", client.For(cluster.Unit{App: "x"}), called)
+	record(t, all, "For.", client.For(cluster.Unit{Project: "x"}), called)
+	return all
+}
+
+// record calls each method of client, and adds the operations that arrive at called to all, under prefix and its name.
+func record(t *testing.T, all map[string][]string, prefix string, client any, called <-chan string) {
 	for m, method := range reflect.ValueOf(client).Methods() {
 		if m.Type.NumIn() < 2 || m.Type.In(1) != reflect.TypeFor[context.Context]() {
 			continue
@@ -73,11 +81,10 @@ func operationsOf(t *testing.T, routes []rest.Route) map[string][]string {
 			}
 			method.Call(args)
 			for len(called) > 0 {
-				all[m.Name] = append(all[m.Name], <-called)
+				all[prefix+m.Name] = append(all[prefix+m.Name], <-called)
 			}
 		}
 	}
-	return all
 }
 
 // example returns a value that is not empty, as far as a request needs that.
@@ -110,7 +117,9 @@ func example(t reflect.Type) reflect.Value {
 func TestOperationsHavePages(t *testing.T) {
 	routes := apiRoutes(t)
 	operations, used := operationsOf(t, routes), map[string]bool{}
-	for _, call := range regexp.MustCompile(`(?:\bAPI|\bc|client|\))\.([A-Z]\w+)\(`).FindAllStringSubmatch(source(t), -1) {
+	calls := regexp.MustCompile(`(?:\bAPI|\bc|client|\))\.((?:For\.)?[A-Z]\w+)\(`)
+	text := regexp.MustCompile(`\.For\([\w.]+(\(\))?\)\.`).ReplaceAllString(source(t), ".For.")
+	for _, call := range calls.FindAllStringSubmatch(text, -1) {
 		for _, name := range operations[call[1]] {
 			used[name] = true
 		}

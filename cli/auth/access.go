@@ -35,13 +35,7 @@ func AccessVerb() *command.Verb {
 }
 
 func listAccess(ctx context.Context, in *command.Invocation) error {
-	var list []api.Access
-	var err error
-	if in.Project != "" {
-		list, err = in.Client.ProjectAccess(ctx, in.Project)
-	} else {
-		list, err = in.Client.Access(ctx, in.App)
-	}
+	list, err := in.Client.For(in.Unit()).Access(ctx)
 	if err != nil {
 		return err
 	}
@@ -65,13 +59,7 @@ func listAccess(ctx context.Context, in *command.Invocation) error {
 
 func removeAccess(ctx context.Context, in *command.Invocation) error {
 	name := cluster.UserName(in.Arg(0))
-	var err error
-	if in.Project != "" {
-		err = in.Client.RemoveProjectAccess(ctx, in.Project, name)
-	} else {
-		err = in.Client.RemoveAccess(ctx, in.App, name)
-	}
-	if err != nil {
+	if err := in.Client.For(in.Unit()).RemoveAccess(ctx, name); err != nil {
 		return err
 	}
 	return in.Print(struct {
@@ -79,13 +67,6 @@ func removeAccess(ctx context.Context, in *command.Invocation) error {
 		Project cluster.ProjectName `json:"project,omitempty"`
 		User    cluster.UserName    `json:"user"`
 	}{in.App, in.Project, name}, func(o *display.Output) { o.Done("%s no longer has a role in %s", name, in.Unit().Name()) })
-}
-
-func setAccess(ctx context.Context, in *command.Invocation, name cluster.UserName, role cluster.Role) (*api.Access, error) {
-	if in.Project != "" {
-		return in.Client.SetProjectAccess(ctx, in.Project, name, api.SetAccess{Role: role})
-	}
-	return in.Client.SetAccess(ctx, in.App, name, api.SetAccess{Role: role})
 }
 
 // addedAccess is the JSON output of "access add".
@@ -101,7 +82,7 @@ func addAccess(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	name := cluster.UserName(in.Arg(0))
-	a, err := setAccess(ctx, in, name, role)
+	a, err := in.Client.For(in.Unit()).SetAccess(ctx, name, api.SetAccess{Role: role})
 	if cluster.KindOf(err) == cluster.KindNotFound && display.AsError(err).Code == "user" && name.Validate() == nil {
 		a, err = createWithAccess(ctx, in, name, role, err)
 	}

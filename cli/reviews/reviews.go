@@ -64,7 +64,7 @@ func Verb() *command.Verb {
 }
 
 func list(ctx context.Context, in *command.Invocation) error {
-	all, err := serviceOf(in).list(ctx)
+	all, err := in.Client.For(in.Unit()).Reviews(ctx)
 	if err != nil {
 		return err
 	}
@@ -145,7 +145,7 @@ func turnOn(ctx context.Context, in *command.Invocation) error {
 	case wanted.CopyData && in.Bool("no-copy-data"):
 		return cluster.Invalid("arguments", "cannot use both --copy-data and --no-copy-data").WithHint("specify only one")
 	}
-	before, err := serviceOf(in).list(ctx)
+	before, err := in.Client.For(in.Unit()).Reviews(ctx)
 	if err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func turnOn(ctx context.Context, in *command.Invocation) error {
 	if err := confirmRevocation(ctx, in, before, wanted); err != nil {
 		return err
 	}
-	all, err := serviceOf(in).set(ctx, wanted)
+	all, err := in.Client.For(in.Unit()).SetReviews(ctx, wanted)
 	if err != nil {
 		return err
 	}
@@ -186,7 +186,7 @@ func turnOff(ctx context.Context, in *command.Invocation) error {
 	if err := in.Confirm(ctx, "Destroy all review apps of "+in.Unit().Name()+" with their data?"); err != nil {
 		return err
 	}
-	if err := serviceOf(in).remove(ctx); err != nil {
+	if err := in.Client.For(in.Unit()).RemoveReviews(ctx); err != nil {
 		return err
 	}
 	return in.Print(api.ReviewList{Reviews: []api.ReviewInfo{}}, func(o *display.Output) { o.Done("review apps are off for %s", in.Unit().Name()) })
@@ -214,7 +214,7 @@ func create(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	r, err := serviceOf(in).deploy(ctx, ref)
+	r, err := in.Client.For(in.Unit()).DeployReview(ctx, ref)
 	if err != nil {
 		return err
 	}
@@ -244,7 +244,7 @@ func approve(ctx context.Context, in *command.Invocation) error {
 	if err := cluster.ValidateCommit(commit); err != nil {
 		return err
 	}
-	r, err := serviceOf(in).approve(ctx, api.ReviewApproval{ID: ref.ID, Commit: commit})
+	r, err := in.Client.For(in.Unit()).ApproveReview(ctx, api.ReviewApproval{ID: ref.ID, Commit: commit})
 	if err != nil {
 		return err
 	}
@@ -259,7 +259,7 @@ func destroy(ctx context.Context, in *command.Invocation) error {
 	if err := in.Confirm(ctx, "Destroy the review app of "+ref.ID.Describe()+" with its data?"); err != nil {
 		return err
 	}
-	if err := serviceOf(in).destroy(ctx, ref); err != nil {
+	if err := in.Client.For(in.Unit()).DestroyReview(ctx, ref); err != nil {
 		return err
 	}
 	return in.Print(ref, func(o *display.Output) { o.Done("the review app of %s is being destroyed", ref.ID.Describe()) })

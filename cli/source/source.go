@@ -113,7 +113,7 @@ func set(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	setup, err := serviceOf(in).set(ctx, settings)
+	setup, err := in.Client.For(in.Unit()).SetSource(ctx, settings)
 	if err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func set(ctx context.Context, in *command.Invocation) error {
 }
 
 func show(ctx context.Context, in *command.Invocation) error {
-	status, err := serviceOf(in).show(ctx)
+	status, err := in.Client.For(in.Unit()).Source(ctx)
 	if err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func show(ctx context.Context, in *command.Invocation) error {
 }
 
 func check(ctx context.Context, in *command.Invocation) error {
-	status, err := serviceOf(in).check(ctx)
+	status, err := in.Client.For(in.Unit()).CheckSource(ctx)
 	if err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func check(ctx context.Context, in *command.Invocation) error {
 
 func update(change api.SourceUpdate, done string) func(context.Context, *command.Invocation) error {
 	return func(ctx context.Context, in *command.Invocation) error {
-		status, err := serviceOf(in).update(ctx, change)
+		status, err := in.Client.For(in.Unit()).UpdateSource(ctx, change)
 		if err != nil {
 			return err
 		}
@@ -162,7 +162,7 @@ func update(change api.SourceUpdate, done string) func(context.Context, *command
 }
 
 func remove(ctx context.Context, in *command.Invocation) error {
-	if err := serviceOf(in).remove(ctx); err != nil {
+	if err := in.Client.For(in.Unit()).RemoveSource(ctx); err != nil {
 		return err
 	}
 	return in.Print(struct {

@@ -22,33 +22,22 @@ func showAccess(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	p := &accessPage{Subject: s, Roles: roles()}
-	if s.Project != nil {
-		p.Access, err = v.API.ProjectAccess(ctx, s.Project.Name)
-	} else {
-		p.Access, err = v.API.Access(ctx, s.App.Name)
-	}
+	p.Access, err = v.API.For(s.Unit).Access(ctx)
 	page := v.SubjectView(s, "access", "Access", "/access").With("paas access "+s.Unit.Flag(), p)
 	page.Request = "/v1" + page.Here
 	return page, err
 }
 
 func setAccess(ctx context.Context, v *web.Visit) (to string, err error) {
-	f, u := v.Form(), v.Unit()
+	f := v.Form()
 	name, to := cluster.UserName(strings.ToLower(f.Text("name"))), v.UnitPath("/access")
-	switch {
-	case f.Checked("remove") && u.Project != "":
-		return to, v.API.RemoveProjectAccess(ctx, u.Project, name)
-	case f.Checked("remove"):
-		return to, v.API.RemoveAccess(ctx, u.App, name)
+	if f.Checked("remove") {
+		return to, v.API.For(v.Unit()).RemoveAccess(ctx, name)
 	}
 	var in api.SetAccess
 	if err := in.Role.UnmarshalText([]byte(f.Text("role"))); err != nil {
 		return "", err
 	}
-	if u.Project != "" {
-		_, err = v.API.SetProjectAccess(ctx, u.Project, name, in)
-	} else {
-		_, err = v.API.SetAccess(ctx, u.App, name, in)
-	}
+	_, err = v.API.For(v.Unit()).SetAccess(ctx, name, in)
 	return to, err
 }

@@ -32,7 +32,7 @@ func showReviews(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	list, err := clientOf(v).reviews(ctx)
+	list, err := v.API.For(v.Unit()).Reviews(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func setReviews(ctx context.Context, v *web.Visit) (string, error) {
 	if err := f.Err(); err != nil {
 		return "", err
 	}
-	_, err := clientOf(v).setReviews(ctx, in)
+	_, err := v.API.For(v.Unit()).SetReviews(ctx, in)
 	return v.UnitPath("/reviews"), err
 }
 
@@ -64,20 +64,20 @@ func askRemoveReviews(ctx context.Context, v *web.Visit) (*web.View, error) {
 }
 
 func removeReviews(ctx context.Context, v *web.Visit) (string, error) {
-	return v.UnitPath("/reviews"), clientOf(v).removeReviews(ctx)
+	return v.UnitPath("/reviews"), v.API.For(v.Unit()).RemoveReviews(ctx)
 }
 
 // deployReview deploys a pull request again, or a branch.
 func deployReview(ctx context.Context, v *web.Visit) (string, error) {
 	id := cluster.ReviewID(cmp.Or(v.Form().Text("id"), "branch:"+v.Form().Text("branch")))
-	_, err := clientOf(v).deployReview(ctx, api.ReviewRef{ID: id})
+	_, err := v.API.For(v.Unit()).DeployReview(ctx, api.ReviewRef{ID: id})
 	return v.UnitPath("/reviews"), err
 }
 
 // askApproval names the commit that the user has seen, so that a later one is not approved in its place.
 func askApproval(ctx context.Context, v *web.Visit) (*web.View, error) {
 	query := v.Request.URL.Query()
-	list, err := clientOf(v).reviews(ctx)
+	list, err := v.API.For(v.Unit()).Reviews(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +102,8 @@ func approvalEffect(head cluster.ReviewHead) string {
 
 func approveReview(ctx context.Context, v *web.Visit) (string, error) {
 	query := v.Request.URL.Query()
-	_, err := clientOf(v).approveReview(ctx, api.ReviewApproval{ID: cluster.ReviewID(query.Get("id")), Commit: query.Get("commit")})
+	in := api.ReviewApproval{ID: cluster.ReviewID(query.Get("id")), Commit: query.Get("commit")}
+	_, err := v.API.For(v.Unit()).ApproveReview(ctx, in)
 	return v.UnitPath("/reviews"), err
 }
 
@@ -112,5 +113,6 @@ func askDestroyReview(ctx context.Context, v *web.Visit) (*web.View, error) {
 }
 
 func destroyReview(ctx context.Context, v *web.Visit) (string, error) {
-	return v.UnitPath("/reviews"), clientOf(v).destroyReview(ctx, api.ReviewRef{ID: cluster.ReviewID(v.Request.URL.Query().Get("id"))})
+	ref := api.ReviewRef{ID: cluster.ReviewID(v.Request.URL.Query().Get("id"))}
+	return v.UnitPath("/reviews"), v.API.For(v.Unit()).DestroyReview(ctx, ref)
 }

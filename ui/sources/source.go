@@ -28,10 +28,10 @@ func (p *sourcePage) load(ctx context.Context, v *web.Visit) (err error) {
 	case p.App != nil:
 		p.Branch = p.App.DeployBranch
 		if p.App.Source != nil {
-			p.Status, err = clientOf(v).source(ctx)
+			p.Status, err = v.API.For(v.Unit()).Source(ctx)
 		}
 	case p.Project.Repository != "":
-		if p.Status, err = clientOf(v).source(ctx); err == nil {
+		if p.Status, err = v.API.For(v.Unit()).Source(ctx); err == nil {
 			p.Branch, p.Held = p.Status.Activity.Branch, loadHeld(ctx, v, p.Project, p.Status)
 			p.Commits, err = loadCommits(ctx, v, p.Project, p.Status.Source.Last)
 		}
@@ -87,7 +87,7 @@ func setSource(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if s.Project != nil {
 		in.Files, view = new(append([]string{}, v.Form().List("files")...)), "View project"
 	}
-	setup, err := clientOf(v).setSource(ctx, in)
+	setup, err := v.API.For(v.Unit()).SetSource(ctx, in)
 	if err != nil {
 		return nil, err
 	}
@@ -103,9 +103,9 @@ func setSource(ctx context.Context, v *web.Visit) (*web.View, error) {
 // controlSource checks the branch now, or pauses or resumes its deploys.
 func controlSource(ctx context.Context, v *web.Visit) (to string, err error) {
 	if action := v.Form().Text("action"); action == "pause" || action == "resume" {
-		_, err = clientOf(v).updateSource(ctx, api.SourceUpdate{Paused: action == "pause"})
+		_, err = v.API.For(v.Unit()).UpdateSource(ctx, api.SourceUpdate{Paused: action == "pause"})
 	} else {
-		_, err = clientOf(v).checkSource(ctx)
+		_, err = v.API.For(v.Unit()).CheckSource(ctx)
 	}
 	return v.UnitPath("/source"), err
 }
@@ -124,5 +124,5 @@ func ask(under, question, effect, button, command string) web.PageFunc {
 }
 
 func removeSource(ctx context.Context, v *web.Visit) (string, error) {
-	return v.UnitPath("/source"), clientOf(v).removeSource(ctx)
+	return v.UnitPath("/source"), v.API.For(v.Unit()).RemoveSource(ctx)
 }
