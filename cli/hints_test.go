@@ -60,6 +60,9 @@ func TestSuggestedCommandsParse(t *testing.T) {
 				if fixConstructor.MatchString(types.ExprString(call.Fun)) && len(call.Args) > 1 {
 					line, _ := stringValue(call.Args[1])
 					check(fset.Position(n.Pos()).String(), ": "+line) // it must be complete
+					if problem := checkReading(root, line); problem != "" {
+						t.Errorf("%s: %s: %s", fset.Position(n.Pos()), line, problem)
+					}
 				}
 			}
 			text, ok := stringValue(n)

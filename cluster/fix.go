@@ -75,10 +75,58 @@ func (f Fix) Before(clause string) string {
 	return f.Text + "; " + clause
 }
 
-// Words returns the words of the command after the program's name.
+// CommandLine is the meaning of a fix's command. A test of package cli compares it with the CLI's parser.
+type CommandLine struct {
+	// Unit has the values of --app and --project, which may be placeholders.
+	Unit
+	// Words are the command's name and then its arguments. They end at any other flag, because only the CLI knows whether
+	// that takes a value.
+	Words []string
+	// Rest has the other flags, and all words from "--" or an operator of the shell on.
+	Rest []string
+}
+
+var (
+	shellWordRE  = Pattern(`(?:'[^']*'|"(?:[^"\\]|\\.)*"|\\.|[^\s;&|<>()])+|[;&|<>()]+`)
+	shellQuoteRE = Pattern(`'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)`)
+)
+
+// Words returns the words of the command after the program's name, with their quotes.
 func (f Fix) Words() []string {
-	words := strings.Fields(f.Command)
+	words := shellWordRE().FindAllString(f.Command, -1)
 	return words[min(1, len(words)):]
+}
+
+// Line reads the command. It returns the zero value if that begins with another program, such as git.
+func (f Fix) Line() (l CommandLine) {
+	if !strings.HasPrefix(f.Command, "paas ") {
+		return l
+	}
+	unquote := func(word string) string { return shellQuoteRE().ReplaceAllString(word, "$1$2$3") }
+	for words := f.Words(); len(words) > 0; words = words[1:] {
+		word := unquote(words[0])
+		if word == "--" || strings.ContainsAny(words[0][:1], ";&|<>()#") {
+			l.Rest = append(l.Rest, words...)
+			break
+		}
+		flag, value, joined := strings.Cut(word, "=")
+		isApp := flag == "-a" || flag == "--app"
+		isProject := flag == "--project" || flag == "-p" && slices.Index(l.Words, "logs") != 0 // there it is --process
+		if (isApp || isProject) && !joined && len(words) > 1 {
+			words, value = words[1:], unquote(words[1])
+		}
+		switch {
+		case isApp:
+			l.App = AppName(value)
+		case isProject:
+			l.Project = ProjectName(value)
+		case len(l.Rest) > 0 || strings.HasPrefix(word, "-"):
+			l.Rest = append(l.Rest, word)
+		default:
+			l.Words = append(l.Words, word)
+		}
+	}
+	return l
 }
 
 // After returns f with a clause before its text, such as the warning that f addresses.

@@ -91,22 +91,6 @@ func flyScale(sub, value string) string {
 	return "paas ps resize web --memory SIZE --cpu CORES"
 }
 
-// withSelectors repeats the user's app and cluster after a suggested command, which would otherwise scale the default app.
-func withSelectors(in *command.Invocation, err error) error {
-	e := display.AsError(err)
-	fixes := e.AllFixes()
-	if e.Code != "scale" || len(fixes) != 1 || fixes[0].Command == "" {
-		return err
-	}
-	fix := fixes[0]
-	for _, flag := range []string{"context", "app", "remote"} {
-		if value := in.String(flag); value != "" {
-			fix.Command += " -" + flag[:1] + " " + value
-		}
-	}
-	return e.WithFixes(fix)
-}
-
 func scale(ctx context.Context, in *command.Invocation) error {
 	if len(in.Args) == 0 {
 		list, err := in.Client.Processes(ctx, in.App)
@@ -117,7 +101,7 @@ func scale(ctx context.Context, in *command.Invocation) error {
 	}
 	change, err := parseScale(in.Args)
 	if err != nil {
-		return withSelectors(in, err)
+		return err
 	}
 	in.Header()
 	if err := confirmScaleDown(ctx, in, change); err != nil {

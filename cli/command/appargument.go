@@ -156,9 +156,5 @@ func SelectApp(app cluster.AppName) cluster.Fix {
 
 // selectsApp reports whether one of the fixes already selects app.
 func selectsApp(fixes cluster.Fixes, app cluster.AppName) bool {
-	return fixes.OfferFlag("app") || slices.ContainsFunc(fixes, func(f cluster.Fix) bool {
-		words := f.Words()
-		at := slices.Index(words, "-a") + 1
-		return at > 0 && at < len(words) && words[at] == string(app)
-	})
+	return fixes.OfferFlag("app") || slices.ContainsFunc(fixes, func(f cluster.Fix) bool { return f.Line().App == app })
 }

@@ -21,21 +21,25 @@ func (in *Invocation) withSelection(err error) error {
 	return e.WithFixes(fixes...)
 }
 
-// addSelection repeats the user's --app and --context in a suggested command that lacks them. It would otherwise fail, or act
-// on the directory's app or in the current context. Anything but one plain command is returned as it is.
+// addSelection repeats the user's --app, --remote and --context in a suggested command that lacks them. It would otherwise
+// fail, or act on the directory's app or in the current context. Anything but one plain command is returned as it is.
 func (in *Invocation) addSelection(command string) string {
 	if !strings.HasPrefix(command, "paas ") || strings.ContainsAny(command, ";&|(#<>\n") || strings.Contains(command, "  ") {
 		return command
 	}
-	words := strings.Fields(command)[1:]
+	words := cluster.Fix{Command: command}.Words()
 	head, tail, dashes := strings.Cut(command, " -- ")
 	line, err := Parse(in.Root, words)
 	if err != nil || line.Stray != "" || AsksHelp(line, words) || line.Verb.PassThrough != NoPassThrough && !dashes {
 		return command
 	}
 	selects := slices.ContainsFunc([]string{"app", "project", "remote"}, line.names) || slices.Contains(line.Flags, "--all")
-	if in.Source == "--app" && line.Verb.Needs >= NeedsApp && !selects {
+	lacksApp := line.Verb.Needs >= NeedsApp && !selects
+	if lacksApp && in.Source == "--app" {
 		head += " -a " + string(in.App)
+	}
+	if remote := in.String("remote"); lacksApp && remote != "" && in.Verb.Needs >= NeedsApp {
+		head += " -r " + display.ShellWord(remote)
 	}
 	if name := in.String("context"); name != "" && line.Verb.Needs >= NeedsServer && !line.names("context") {
 		head += " -c " + display.ShellWord(name)

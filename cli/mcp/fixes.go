@@ -1,7 +1,6 @@
 package mcp
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,60 +15,49 @@ type toolCall struct {
 	Arguments map[string]any `json:"arguments"`
 }
 
-// callsFor returns the fixes for which this server has a tool.
-func (s *server) callsFor(fixes cluster.Fixes) (calls []toolCall) {
-	for _, f := range fixes {
-		if tool, arguments := toolFor(f.Words()); slices.Contains(s.tools, tool) {
-			calls = append(calls, toolCall{f.Text, tool, arguments})
-		}
-	}
-	return calls
-}
-
-// hintOf returns the hint of an error with tools in place of commands. The commands that remain are for the user.
-func (s *server) hintOf(e *cluster.Error) string {
+// advise returns a hint with tools in place of commands, and the calls of those tools. Other commands are for the user.
+func (s *server) advise(fixes cluster.Fixes) (hint string, calls []toolCall) {
 	var lines []string
-	for _, f := range e.AllFixes() {
-		switch tool, _ := toolFor(f.Words()); {
-		case slices.Contains(s.tools, tool):
-			lines = append(lines, strings.TrimPrefix(f.Text+": call the tool "+tool, ": "))
-		case len(f.Words()) > 0:
-			lines = append(lines, strings.TrimPrefix(f.Text+": ask the user to run paas "+strings.Join(f.Words(), " "), ": "))
-		default:
-			lines = append(lines, f.String())
+	for _, f := range fixes {
+		line := f.String()
+		if tool, arguments := toolFor(f.Line()); slices.Contains(s.tools, tool) {
+			line = f.Text + ": call the tool " + tool
+			calls = append(calls, toolCall{f.Text, tool, arguments})
+		} else if f.Command != "" {
+			line = f.Text + ": ask the user to run " + f.Command
 		}
+		lines = append(lines, strings.TrimPrefix(line, ": "))
 	}
-	return cmp.Or(strings.Join(lines, "\n"), e.Hint)
+	return strings.Join(lines, "\n"), calls
 }
 
-// appTools has the tool for each command that needs only an app.
-var appTools = map[string]string{"status": "status", "ps": "status", "logs": "logs", "metrics": "metrics",
-	"releases": "releases", "events": "events", "restart": "restart", "deploy": "deploy", "rollback": "rollback"}
-
-// toolFor returns the tool that does all that a command does, or "". The command must name its app, because the default
-// app may be another one.
-func toolFor(words []string) (tool string, arguments map[string]any) {
-	n := len(words)
-	switch {
+// toolFor returns the name of the tool that would do all that a command does; most tools are named after their command.
+// The command must name its app, because the default app may be another one.
+func toolFor(line cluster.CommandLine) (tool string, arguments map[string]any) {
+	switch words, n := line.Words, len(line.Words); {
+	case n == 0 || line.Project != "":
+	case n == 1 && words[0] == "apply" && slices.Equal(line.Rest, []string{"--dry-run"}):
+		return "plan", map[string]any{}
+	case len(line.Rest) > 0:
 	case n == 1 && (words[0] == "apps" || words[0] == "plan"):
 		return words[0], map[string]any{}
-	case n == 2 && words[0] == "apply" && words[1] == "--dry-run":
-		return "plan", map[string]any{}
 	case n == 3 && words[0] == "apps" && words[1] == "create" && cluster.AppName(words[2]).Validate() == nil:
 		return "create", map[string]any{"app": words[2]}
 	case n > 1 && words[0] == "help":
 		return "help", map[string]any{"topic": strings.Join(words[1:], " ")}
-	case n < 3 || words[n-2] != "-a" || cluster.AppName(words[n-1]).Validate() != nil:
-	case n == 3:
-		return appTools[words[0]], map[string]any{"app": words[2]}
-	case n == 4 && words[0] == "rollback":
+	case line.App.Validate() != nil:
+	case n == 1 && (words[0] == "ps" || words[0] == "scale"): // both only show the replicas
+		return "status", map[string]any{"app": line.App}
+	case n == 1:
+		return words[0], map[string]any{"app": line.App}
+	case n == 2 && words[0] == "rollback":
 		if v, err := cluster.ParseReleaseVersion(words[1]); err == nil {
-			return "rollback", map[string]any{"app": words[3], "release": int(v)}
+			return "rollback", map[string]any{"app": line.App, "release": int(v)}
 		}
-	case n == 4 && words[0] == "scale":
+	case n == 2 && words[0] == "scale":
 		process, number, _ := strings.Cut(words[1], "=")
 		if replicas, err := strconv.Atoi(number); err == nil {
-			return "scale", map[string]any{"app": words[3], "process": process, "replicas": replicas}
+			return "scale", map[string]any{"app": line.App, "process": process, "replicas": replicas}
 		}
 	}
 	return "", nil

@@ -136,8 +136,8 @@ func (s *server) problemOf(err error) *problem {
 		return nil
 	}
 	e := display.AsError(s.explain(err))
-	return &problem{Code: e.Code, Message: e.Message, Reason: e.Reason, Cause: e.Excerpt.Text(), Hint: s.hintOf(e),
-		Calls: s.callsFor(e.AllFixes())}
+	hint, calls := s.advise(e.AllFixes())
+	return &problem{Code: e.Code, Message: e.Message, Reason: e.Reason, Cause: e.Excerpt.Text(), Hint: hint, Calls: calls}
 }
 
 // respond encodes what a tool has returned. If there is an error, a result that is not nil already describes it.

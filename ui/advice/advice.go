@@ -1,6 +1,7 @@
 package advice
 
 import (
+	"cmp"
 	"net/url"
 	"slices"
 	"strings"
@@ -12,33 +13,21 @@ import (
 // Part is a piece of a message. It is a link if it has an Address.
 type Part struct{ Text, Address string }
 
-// Of returns a line for each fix that applies in a browser. A command that has no page stays a command.
+// Of returns a line for each fix that applies in a browser. A command that has no page stays a command. Successive fixes
+// that open the same page share a line.
 func Of(fixes cluster.Fixes) (all []Part) {
-	for _, f := range joinAlternatives(fixes) {
+	for _, f := range fixes {
 		parts := partsOf(f)
-		if len(all) > 0 && len(parts) > 0 {
+		switch n := len(all); {
+		case len(parts) == 3 && parts[2].Address != "" && n >= 3 && slices.Equal(all[n-2:], parts[1:]):
+			all[n-3].Text += ", " + f.Text
+			continue
+		case n > 0 && len(parts) > 0:
 			all = append(all, Part{Text: "\n"})
 		}
 		all = append(all, parts...)
 	}
 	return all
-}
-
-// joinAlternatives makes one fix of successive ones that lead to the same page.
-func joinAlternatives(fixes cluster.Fixes) (joined cluster.Fixes) {
-	var previous Part
-	for _, f := range fixes {
-		var link Part
-		if f.Command != "" && !f.Details {
-			link, _ = pageOf(f.Words())
-		}
-		if link.Address != "" && link == previous {
-			joined[len(joined)-1].Text += ", " + f.Text
-			continue
-		}
-		joined, previous = append(joined, f), link
-	}
-	return joined
 }
 
 func partsOf(f cluster.Fix) []Part {
@@ -56,14 +45,14 @@ func partsOf(f cluster.Fix) []Part {
 }
 
 func withPage(f cluster.Fix) []Part {
-	link, ok := pageOf(f.Words())
+	link, ok := pageOf(f.Line())
 	switch {
 	case !ok:
 		return []Part{{Text: f.String()}}
 	case f.Details:
 		return []Part{{Text: f.Before("see ")}, link}
 	}
-	return []Part{{Text: f.Text + ": open "}, link}
+	return []Part{{Text: f.Text}, {Text: ": open "}, link}
 }
 
 // withFields describes the flags of f as the inputs of a form.
@@ -89,41 +78,38 @@ func withFields(f cluster.Fix) string {
 	return f.Text + ": " + strings.Join(inputs, " and ")
 }
 
-// pageOf returns the link for the words after "paas". It has no address if they lack the name of the app.
-func pageOf(words []string) (link Part, ok bool) {
-	if at := slices.Index(words, "-p") + 1; at > 1 && projectPlaces[words[0]].name != "" {
-		p := projectPlaces[words[0]]
-		if at == len(words) || cluster.ProjectName(words[at]).Validate() != nil {
-			return Part{Text: p.name}, true
-		}
-		return Part{p.name, strings.Replace(p.address, "ARG", words[at], 1)}, true
+// nameRE matches the names and IDs that fit into a path. It does not match a placeholder.
+var nameRE = cluster.Pattern(`^[a-z0-9][a-zA-Z0-9._-]*$`)
+
+// pageOf returns the link for a command. It has no address if the command lacks a name that the address needs.
+func pageOf(line cluster.CommandLine) (link Part, ok bool) {
+	p, args := placeOf(line)
+	arg := cmp.Or(args...)
+	switch {
+	case p.address == "/manual":
+		return Part{p.name, p.address + "?q=" + url.QueryEscape(strings.Join(args, " "))}, true
+	case p.address == "/cluster" && slices.Contains(line.Rest, "--force"): // no page forces the removal of a node
+		return Part{"“Cluster” in the manual", "/manual/cluster"}, true
+	case strings.Contains(p.address, "APP") && line.App.Validate() != nil,
+		strings.Contains(p.address, "ARG") && !nameRE().MatchString(arg):
+		return Part{Text: p.name}, true
 	}
-	for n := min(2, len(words)); n > 0; n-- {
-		command := strings.Join(words[:n], " ")
-		i := slices.IndexFunc(places, func(p place) bool { return slices.Contains(strings.Split(p.commands, ","), command) })
-		if i < 0 {
-			continue
-		}
-		address := places[i].address
-		if command == "help" {
-			return Part{places[i].name, address + "?q=" + url.QueryEscape(strings.Join(words[1:], " "))}, true
-		}
-		if slices.Contains(words, "--force") && command == "nodes" { // no page forces a removal
-			return Part{"“Cluster” in the manual", "/manual/cluster"}, true
-		}
-		at := n
-		if strings.Contains(address, "APP") {
-			at = slices.Index(words, "-a") + 1
-		} else if !strings.Contains(address, "ARG") {
-			return Part{places[i].name, address}, true
-		}
-		if words[0] == "tasks" && at < len(words) { // an ID is no app's name
-			return Part{places[i].name, strings.Replace(address, "ARG", url.PathEscape(words[at]), 1)}, true
-		}
-		if at == 0 || at == len(words) || cluster.AppName(words[at]).Validate() != nil {
-			return Part{Text: places[i].name}, true
-		}
-		return Part{places[i].name, strings.NewReplacer("APP", words[at], "ARG", words[at]).Replace(address)}, true
+	return Part{p.name, strings.NewReplacer("APP", string(line.App), "ARG", arg).Replace(p.address)}, p.name != ""
+}
+
+// placeOf returns the place of a command with its arguments, or the zero value.
+func placeOf(line cluster.CommandLine) (place, []string) {
+	index := func(command string) int {
+		return slices.IndexFunc(places, func(p place) bool { return slices.Contains(strings.Split(p.commands, ","), command) })
 	}
-	return Part{}, false
+	for n := len(line.Words); n > 0; n-- {
+		command := strings.Join(line.Words[:n], " ")
+		if i := index(command + " -p"); i >= 0 && line.Project != "" {
+			return places[i], []string{string(line.Project)}
+		}
+		if i := index(command); i >= 0 {
+			return places[i], line.Words[n:]
+		}
+	}
+	return place{}, nil
 }

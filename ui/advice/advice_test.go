@@ -35,6 +35,15 @@ func TestFixesNamePagesAndFields(t *testing.T) {
 		{see("", "paas logs -a ../x"), "see the Logs page"},
 		{see("", "paas help metrics store"), "see [the manual](/manual?q=metrics+store)"},
 		{run("remove it", "paas nodes remove n1 --force"), "remove it: open [“Cluster” in the manual](/manual/cluster)"},
+		{see("", "paas logs --app=shop"), "see [the Logs page](/apps/shop/logs)"},
+		{see("", "paas logs -a APP"), "see the Logs page"},
+		{see("", "paas databases info ARG"), "see the database's Overview page"},
+		{see("", "paas projects info my_shop"), "see [the project's Overview page](/projects/my_shop)"},
+		{see("", "paas nodes disk n1.example.com"), "see [the node's page](/nodes/n1.example.com)"},
+		{see("", "paas tasks watch 0a1b"), "see [the task's page](/tasks/0a1b)"},
+		{see("", "paas config set A=1 -p shop"), "see [the project's Variables page](/projects/shop/config)"},
+		{run("run it", "paas run -- ls -a data"), "run it: open the One-off jobs page"},
+		{run("look", "git status"), "look: git status"},
 		{run("try", "paas newer"), "try: paas newer"},
 		{flags("pass it", "token=-"), "pass it: use the access token field"},
 		{flags("for example", "rate=20/s"), "for example: 20/s"},
@@ -84,7 +93,7 @@ func TestEveryCommandOfAFixHasAPlace(t *testing.T) {
 			source, err := os.ReadFile(file)
 			for _, m := range command.FindAllStringSubmatch(string(source), -1) {
 				fixes++
-				if _, ok := pageOf(strings.Fields(m[1])); !ok {
+				if _, ok := pageOf(cluster.Fix{Command: "paas " + m[1]}.Line()); !ok {
 					t.Errorf("%s: paas %s has no page", file, m[1])
 				}
 			}

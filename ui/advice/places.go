@@ -2,10 +2,10 @@ package advice
 
 // place is where the dashboard does the work of some commands.
 type place struct {
-	// commands are separated by commas. The longest match wins.
+	// commands are separated by commas. The longest match wins. One that ends in -p matches only with a project.
 	commands string
 	name     string
-	// In address, APP stands for the value of -a, and ARG for the first argument.
+	// In address, APP stands for the value of -a, and ARG for that project, or else for the first argument.
 	address string
 }
 
@@ -36,9 +36,12 @@ var places = []place{
 
 	{"projects", "the Projects page", "/projects"},
 	{"projects create", "the New project page", "/new/project"},
-	{"projects info", "the project's Overview page", "/projects/ARG"},
-	{"projects clone,projects diff", "the project's Environments page", "/projects/ARG/environments"},
-	{"projects approve", "the project's Source page", "/projects/ARG/source"},
+	{"projects info,status -p", "the project's Overview page", "/projects/ARG"},
+	{"projects clone,projects diff,promote -p", "the project's Environments page", "/projects/ARG/environments"},
+	{"projects approve,source -p", "the project's Source page", "/projects/ARG/source"},
+	{"config -p", "the project's Variables page", "/projects/ARG/config"},
+	{"reviews -p", "the project's Reviews page", "/projects/ARG/reviews"},
+	{"access -p", "the project's Access page", "/projects/ARG/access"},
 	{"projects add,projects remove,projects rename,projects protect,projects unprotect,projects destroy", "the project's Settings page", "/projects/ARG/settings"},
 
 	{"databases", "the Databases page", "/databases"},
@@ -80,16 +83,6 @@ var places = []place{
 	{"backup restore,backup verify,backup list", "“Backups” in the manual", "/manual/backups"},
 	{"databases import,databases export", "“Databases” in the manual", "/manual/databases"},
 	{"volumes orphans,volumes adopt,volumes destroy-orphan,volumes accept-loss,volumes move,volumes unsaved,nodes offer", "“Volumes” in the manual", "/manual/volumes"},
-}
-
-// projectPlaces replaces the places of commands that select a project with -p, for which ARG stands.
-var projectPlaces = map[string]place{
-	"status":  {name: "the project's Overview page", address: "/projects/ARG"},
-	"promote": {name: "the project's Environments page", address: "/projects/ARG/environments"},
-	"config":  {name: "the project's Variables page", address: "/projects/ARG/config"},
-	"source":  {name: "the project's Source page", address: "/projects/ARG/source"},
-	"reviews": {name: "the project's Reviews page", address: "/projects/ARG/reviews"},
-	"access":  {name: "the project's Access page", address: "/projects/ARG/access"},
 }
 
 // fields names the field of a form for each flag that has one.
