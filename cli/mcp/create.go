@@ -2,6 +2,7 @@ package mcp
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"paas/api"
@@ -36,27 +37,42 @@ func (s *server) create(ctx context.Context, in createArguments) (any, error) {
 		}
 		next := "call deploy"
 		if recipe != nil {
-			next, err = "the variable "+recipe.Variable+" has the URL of the database; "+next, s.addDatabase(ctx, app, recipe.Kind)
+			outside, err := s.addDatabase(ctx, app, recipe.Kind)
+			if err != nil {
+				return err
+			}
+			next = "the variable " + recipe.Variable + " has the URL of the database; " + next
+			if outside != "" {
+				next += fmt.Sprintf("; this token cannot add the database to the app's project, so ask the user to run "+
+					"paas projects add %s %s", app.Project.Name, outside)
+			}
 		}
-		if err == nil {
-			op.update(func(o *outcome) { o.URL, o.Next = app.URL, next })
-		}
-		return err
+		op.update(func(o *outcome) { o.URL, o.Next = app.URL, next })
+		return nil
 	})
 }
 
-// addDatabase creates a database for an app, unless that is linked to one of the kind.
-func (s *server) addDatabase(ctx context.Context, app *api.AppInfo, kind string) error {
+// addDatabase creates a database for an app in its project, unless the app is linked to one of the kind. If the token may
+// create one only outside of the project, as that of an agent, addDatabase does that, and returns its name.
+func (s *server) addDatabase(ctx context.Context, app *api.AppInfo, kind string) (outside cluster.AppName, err error) {
 	all, err := s.client.Apps(ctx)
 	if err != nil || slices.ContainsFunc(all, func(o api.AppInfo) bool {
 		_, linked := app.LinkTo(o.Name)
 		return linked && o.Service != nil && o.Service.Kind == kind
 	}) {
-		return err
+		return "", err
 	}
 	taken := func(name cluster.AppName) bool {
 		return slices.ContainsFunc(all, func(o api.AppInfo) bool { return o.Name == name })
 	}
-	_, err = s.client.CreateService(ctx, api.CreateService{Name: services.NameFor(app.Name, kind, taken), Kind: kind, For: app.Name}, nil)
-	return err
+	in := api.CreateService{Name: services.NameFor(app.Name, kind, taken), Kind: kind, For: app.Name}
+	if app.Project != nil && !app.InReviewEnvironment { // a review environment is temporary
+		in.InProject = app.Project.Name
+	}
+	_, err = s.client.CreateService(ctx, in, nil)
+	if in.InProject != "" && cluster.KindOf(err) == cluster.KindForbidden {
+		outside, in.InProject = in.Name, ""
+		_, err = s.client.CreateService(ctx, in, nil)
+	}
+	return outside, err
 }

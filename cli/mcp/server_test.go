@@ -37,6 +37,15 @@ type fake struct {
 	lines []string
 	// ended receives the error with which each deployment ends.
 	ended chan error
+	// databases are those that were created.
+	databases []api.CreateService
+	// user is set if the token is not that of an agent.
+	user bool
+}
+
+func (f *fake) CreateService(ctx context.Context, in api.CreateService, report func(api.Progress)) (*api.DeployResult, error) {
+	f.databases = append(f.databases, in)
+	return f.Fake.CreateService(ctx, in, report)
 }
 
 var errCrashed = cluster.Errorf(cluster.KindRolloutFailed, "rollout.crashed", "v2 did not start").
@@ -122,6 +131,9 @@ func inSession(t *testing.T, change func(*config), test func(*session)) {
 func serveAPI(t *testing.T, f *fake) *api.Client {
 	handler, _, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler), Services: apitest.Services(f),
 		Authenticate: func(context.Context, string) (rest.Actor, error) {
+			if f.user {
+				return rest.Actor{Name: "maria", Scope: cluster.ScopeDeploy}, nil
+			}
 			return rest.Actor{Name: "coder", Scope: cluster.ScopeDeploy, Restriction: cluster.RestrictionAgent}, nil
 		}})
 	if err != nil {
@@ -218,6 +230,25 @@ func TestCreateAddsWhatIsMissing(t *testing.T) {
 			s.t.Errorf("the calls were:\n%s", calls)
 		}
 	})
+}
+
+func TestADatabaseJoinsTheProjectOfItsAppIfTheTokenAllowsThat(t *testing.T) {
+	for _, c := range []struct {
+		agent, review bool
+		want          cluster.ProjectName
+	}{{want: "shop"}, {agent: true}, {review: true}} {
+		inSession(t, nil, func(s *session) {
+			app := &s.fake.Data.Apps[0].Info
+			app.Project, app.InReviewEnvironment, s.fake.user = &cluster.ProjectMember{Name: "shop", Adopted: true}, c.review, !c.agent
+			text, _ := s.call("create", `{"database":"postgres"}`, `"succeeded"`)
+			if all := s.fake.databases; len(all) != 1 || all[0].InProject != c.want {
+				s.t.Errorf("%+v: created %+v", c, all)
+			}
+			if strings.Contains(text, "paas projects add shop blog-db") != c.agent {
+				s.t.Errorf("%+v: got %s", c, text)
+			}
+		})
+	}
 }
 
 func TestAFailureHasItsCodeReasonAndHint(t *testing.T) {
