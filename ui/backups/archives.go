@@ -110,6 +110,9 @@ func showArchives(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if a.Service != nil {
 		if recipe, err := services.Find(a.Service.Kind); err == nil {
 			p.Database, p.NamedDatabases = true, recipe.Has(services.AddDatabases)
+			if p.Schedule != nil {
+				p.Schedule.Hourly = recipe.Every == time.Hour
+			}
 		}
 		if !slices.Contains(slices.Collect(maps.Values(live)), true) {
 			p.Others = []cluster.VolumeName{a.Service.Volume()}

@@ -122,3 +122,18 @@ func TestPagesShowTheSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestTheScheduleIsThatOfTheDatabase(t *testing.T) {
+	f := &fakeDatabase{}
+	send := f.serve(t, cluster.ScopeAdmin)
+	if _, page, _ := send("GET", "/backups", ""); !strings.Contains(page, "Valkey and MongoDB are backed up hourly") {
+		t.Error("the cluster's page lacks the exceptions")
+	}
+	for kind, hourly := range map[string]bool{"postgres": false, "valkey": true} {
+		f.Data.Apps[0].Info.Service.Kind = kind
+		_, page, _ := send("GET", "/apps/db/backups", "")
+		if strings.Contains(page, "MongoDB") || strings.Contains(page, "every hour") != hourly || strings.Contains(page, "daily") == hourly {
+			t.Errorf("the page of %s is:\n%s", kind, page)
+		}
+	}
+}

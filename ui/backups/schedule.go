@@ -8,7 +8,11 @@ import (
 )
 
 // schedule describes the cluster settings for data backups.
-type schedule struct{ Days, Time string }
+type schedule struct {
+	Days, Time string
+	// Hourly is set on the page of a database that is backed up each hour, and AllKinds on the page of the cluster.
+	Hourly, AllKinds bool
+}
 
 // scheduleOf returns nil if the user may not read the cluster settings.
 func scheduleOf(ctx context.Context, v *web.Visit) (*schedule, error) {

@@ -28,6 +28,9 @@ func showStorage(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
+	if times != nil {
+		times.AllKinds = true
+	}
 	page := storagePage{info, slices.DeleteFunc(volumes, func(v api.VolumeInfo) bool { return v.SingleCopy == "" }), times}
 	return v.ClusterView("storage", "Backups", "/backups").With("paas backup storage show", page), nil
 }
