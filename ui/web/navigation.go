@@ -108,7 +108,8 @@ func (v *Visit) Rail() Menu {
 		} else if s.Nodes > 1 {
 			notes["Cluster"] = fmt.Sprintf("%d nodes", s.Nodes)
 		}
-		if n := len(s.Alerts); n > 0 {
+		flagged := slices.ContainsFunc(s.Alerts, func(a cluster.Alert) bool { return a.Severity != cluster.SeverityInfo })
+		if n := len(s.Alerts); n > 0 && !flagged { // a flag has a number of its own
 			notes["Alerts"] = fmt.Sprintf("%d firing", n)
 		}
 	}
