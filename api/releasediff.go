@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"paas/api/rest"
@@ -85,7 +86,12 @@ func CleanCommitInfo(subject, author string) *cluster.CommitInfo {
 // release first.
 func NewCommitOf(all []cluster.Release, i int) *cluster.CommitInfo {
 	r := all[i]
-	differs := i+1 < len(all) && all[i+1].State == cluster.ReleaseSucceeded && all[i+1].Commit != r.Commit
+	earlier := all[i+1:]
+	differs := len(earlier) > 0
+	// A failed release has not brought its commit, so a retry does.
+	if j := slices.IndexFunc(earlier, func(e cluster.Release) bool { return e.State != cluster.ReleaseFailed }); j >= 0 {
+		differs = earlier[j].State == cluster.ReleaseSucceeded && earlier[j].Commit != r.Commit
+	}
 	if differs || r.Version == 1 || r.RollbackOf != 0 || strings.Contains(r.Description, fmt.Sprintf("%.7s", r.Commit)) {
 		return r.CommitInfo
 	}
