@@ -17,9 +17,8 @@ import (
 	"paas/internal/testutil/fakes3"
 	"paas/internal/testutil/heldport"
 	"paas/server"
-	"paas/server/control"
+	"paas/server/data/recovery"
 	"paas/server/servertest"
-	"paas/store/command"
 )
 
 // wantLogin requires that a restored server offers a login until it is used.
@@ -76,7 +75,7 @@ func TestTheBucketAloneRestoresApps(t *testing.T) {
 		t.Errorf("the image is missing, or the repository has\n%s, and had\n%s", got, refs)
 	}
 	h.Await("the restored cluster has backups of its own", func() bool {
-		all, _ := server.ListBucket(t.Context(), from)
+		all, _ := recovery.ListBucket(t.Context(), from)
 		return len(all) > 1 && all[0].RestoredAt.IsZero() && !all[len(all)-1].RestoredAt.IsZero()
 	})
 }
@@ -108,34 +107,16 @@ func TestARestoredFileOffersALogin(t *testing.T) {
 	})
 }
 
-func TestOnlyChangesThatARestoreNeedsMakeABackupDue(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		h := servertest.NewHost(t)
-		before := server.Fingerprint(h.Server.Store.State())
-		if _, err := h.Server.Store.Propose(t.Context(), command.NoteBackup{By: control.Platform()}); err != nil ||
-			server.Fingerprint(h.Server.Store.State()) != before {
-			t.Errorf("a backup makes the next one due: %v", err)
-		}
-		h.CreateApp("blog")
-		if server.Fingerprint(h.Server.Store.State()) == before {
-			t.Error("a new app makes no backup due")
-		}
-	})
-}
-
-func TestARecoveryStillKnowsTheFormerBucket(t *testing.T) {
+func TestANewBucketLacksTheStatusOfTheFormerOne(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
 		v := servertest.NewOffsiteVolume(t)
 		v.BackUp("first")
-		next := v.UseBucketInMemory(&fakes3.Server{Refuses: ".pack"})
+		v.UseBucketInMemory(&fakes3.Server{Refuses: ".pack"})
 		if storage, err := v.Client.BackupStorage(t.Context()); err != nil || storage.State != nil {
 			t.Errorf("the new bucket has the status of the former one: %+v, %v", storage.State, err)
 		}
-		was := v.Server.Store.State()
-		for bucket, want := range map[*cluster.Bucket]int{next.Bucket: 1, v.From.Bucket: 0} {
-			if got := server.WithBucket(was, bucket, cluster.Secret{}).BackupSettings().Former; len(got) != want {
-				t.Errorf("a recovery from %s knows %d former buckets, want %d", bucket.URL, len(got), want)
-			}
+		if former := v.Server.Store.State().BackupSettings().Former; len(former) != 1 {
+			t.Errorf("the former buckets are %+v, want one", former)
 		}
 	})
 }

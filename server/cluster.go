@@ -11,6 +11,7 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/data/recovery"
 	"paas/server/fleet"
 	"paas/server/network/entry"
 	"paas/store"
@@ -20,9 +21,10 @@ import (
 // clusterService implements api.ClusterService.
 type clusterService struct {
 	*control.Plane
+	*recovery.Manager // for Backup
+
 	fleet   *fleet.Fleet
 	entries *entry.Manager
-	saver   *saver
 	cfg     Config
 }
 

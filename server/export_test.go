@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"io"
 	"net"
 	"net/http"
 	"time"
@@ -25,11 +24,7 @@ const (
 	Restoring       = restoring
 )
 
-var (
-	Fingerprint = fingerprint
-	Missing     = missing
-	WithBucket  = withBucket
-)
+var Missing = missing
 
 // Paths are files and folders of a data directory; see layout.
 type Paths struct{ Dir, Settings, SealKey, Node, Roster, Joined, JoinKey, Raft, Recovered string }
@@ -48,10 +43,6 @@ func (t *trust) Authority() *identity.Authority { return t.authority }
 func (t *trust) Edge() *identity.Authority      { return t.edge }
 func (t *trust) Node() *identity.Node           { return t.node }
 func (t *trust) ClusterID() cluster.ClusterID   { return t.settings.ID }
-
-func WriteBackupWithAnotherKey(w io.Writer, st *cluster.State, passphrase cluster.Redacted) error {
-	return (&trust{sealKey: identity.NewSealKey()}).writeStateBackup(w, st, passphrase)
-}
 
 func JoinsOfALoneServer(p *control.Plane) *joinService { return &joinService{Plane: p, alone: true} }
 

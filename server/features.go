@@ -20,6 +20,7 @@ import (
 	"paas/server/data/archive"
 	"paas/server/data/backups"
 	"paas/server/data/databases"
+	"paas/server/data/recovery"
 	"paas/server/data/unsaved"
 	"paas/server/data/volumes"
 	"paas/server/deploy"
@@ -79,7 +80,7 @@ func (s *Server) assemble(c Config, began time.Time) error {
 	}
 	entries := s.assembleEntry(domains, sessions)
 	return s.mount(c, sessions, deployer, s.join(append([]control.Part{
-		s.clusterPart(s.backups, entries),
+		s.clusterPart(entries), s.recovery.Part(),
 		s.settings.Part(), s.fleet.Part(),
 		nodecheck.New(p, nodecheck.Config{CheckHost: sessions.CheckHost}).Part(),
 		s.auth.Part(),
@@ -109,15 +110,17 @@ func (s *Server) pipelinePart(code pipeline.Pipeline, c pipeline.Config) control
 
 func (s *Server) assembleUpgrades(c Config, sessions *mesh.SessionServer) {
 	s.upgrades = upgrade.New(s.Plane, upgrade.Config{Dir: s.layout.upgrade(), Keys: c.ReleaseKeys, Peers: s.peers,
-		Order: sessions.Upgrade, WriteBackup: s.trust.writeStateBackup})
+		Order: sessions.Upgrade, WriteBackup: s.recovery.WriteState})
 }
 
-// assembleData builds the databases, volumes and their backups.
+// assembleData builds the databases, the volumes, and the backups of those and of the cluster state.
 func (s *Server) assembleData(c Config, deployer *deploy.Deployer, sessions *mesh.SessionServer) {
 	reports, spaces := s.fleet.Volumes(), s.fleet.Spaces().Of
 	s.backups = backups.New(s.Plane, backups.Config{Sessions: sessions, Peers: s.peers, OneOffs: s.fleet.OneOffs(),
 		Reports: reports, Spaces: spaces, ServerName: c.Name, Dial: c.Overrides.Dial,
 		Folder: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})
+	s.recovery = recovery.New(s.Plane, recovery.Config{Backups: s.backups, Images: s.images, Git: s.git,
+		SealKey: s.trust.sealKey, TempDir: s.layout.tmp()})
 	s.volumes = volumes.New(s.Plane, volumes.Config{Backups: s.backups, Sessions: sessions, Reports: reports, Spaces: spaces})
 	s.databases = databases.New(s.Plane, databases.Config{Deployer: deployer, Sessions: sessions, Backups: s.backups,
 		Volumes: s.volumes, Spaces: spaces})
@@ -173,19 +176,15 @@ func (s *Server) assembleEntry(domains *certs.Manager, sessions *mesh.SessionSer
 	return m
 }
 
-// clusterPart returns this package's own features: membership, status and backups of the state.
-func (s *Server) clusterPart(data *backups.Manager, entries *entry.Manager) control.Part {
-	state := &saver{Plane: s.Plane, images: s.images, git: s.git, trust: s.trust, layout: s.layout}
+// clusterPart returns this package's own features: membership and status.
+func (s *Server) clusterPart(entries *entry.Manager) control.Part {
 	return control.Part{
-		Leading: []control.Loop{
-			{Name: "servers", Run: (&members{s.Plane, s.peers}).Run},
-			{Name: "backups of the state", Run: (&stateBackups{state, data}).Run},
-		},
-		Always: []control.Loop{{Name: "base domain", Run: func(ctx context.Context) error { return s.WatchDomain(ctx, s.cfg.Overrides.Prober.Resolve) }}},
-		Routes: []control.PeerRoute{control.ServerRoute("GET /trust", s.serveTrust), control.ServerRoute("GET /position", s.ServePosition)},
+		Leading: []control.Loop{{Name: "servers", Run: (&members{s.Plane, s.peers}).Run}},
+		Always:  []control.Loop{{Name: "base domain", Run: func(ctx context.Context) error { return s.WatchDomain(ctx, s.cfg.Overrides.Prober.Resolve) }}},
+		Routes:  []control.PeerRoute{control.ServerRoute("GET /trust", s.serveTrust), control.ServerRoute("GET /position", s.ServePosition)},
 		API: func(all *api.Services) {
 			all.Joins = s.joins
-			all.Cluster = &clusterService{Plane: s.Plane, fleet: s.fleet, entries: entries, saver: state, cfg: s.cfg}
+			all.Cluster = &clusterService{Plane: s.Plane, Manager: s.recovery, fleet: s.fleet, entries: entries, cfg: s.cfg}
 		},
 	}
 }

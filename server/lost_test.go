@@ -13,8 +13,10 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/identity"
 	"paas/server"
 	"paas/server/data/backupfile"
+	"paas/server/data/recovery"
 	"paas/server/servertest"
 	"paas/store"
 )
@@ -94,7 +96,8 @@ func TestBackupsHaveTheKeyInUseAndVerificationChecksIt(t *testing.T) {
 		if _, err := server.Restore(t.Context(), t.TempDir(), passphrase, &good); err != nil || !server.Missing(key) {
 			t.Errorf("restore: %v; seal.key is still missing: %v", err, server.Missing(key))
 		}
-		if err := server.WriteBackupWithAnotherKey(&bad, h.Server.Store.State(), passphrase); err != nil {
+		other := recovery.New(h.Server.Plane, recovery.Config{SealKey: identity.NewSealKey()})
+		if err := other.WriteState(&bad, h.Server.Store.State(), passphrase); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := backupfile.Verify(passphrase, &bad); err == nil || !strings.Contains(err.Error(), "does not decrypt") {

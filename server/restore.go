@@ -13,20 +13,33 @@ import (
 	"slices"
 	"time"
 
-	"paas/builder"
-	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
 	"paas/internal/atomicfile"
 	"paas/server/control"
 	"paas/server/data/backupfile"
+	"paas/server/data/recovery"
 	"paas/server/git"
-	"paas/server/git/githost"
 	"paas/store"
 )
 
 // restoring is the subdirectory of a data directory that a restore fills first.
 const restoring = ".restoring"
+
+// RestoreFile is Restore for a server that may get a new address. It prints a login when it starts, and keeps its
+// scheduled backups apart from the original cluster's.
+func RestoreFile(ctx context.Context, dir string, passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error) {
+	return recovery.FromFile(ctx, passphrase, r, func(passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error) {
+		return Restore(ctx, dir, passphrase, r)
+	})
+}
+
+// RestoreBucket is RestoreFile for a backup in a bucket; see recovery.FromBucket.
+func RestoreBucket(ctx context.Context, dir string, from recovery.BucketSource) (*recovery.BucketBackup, error) {
+	return recovery.FromBucket(ctx, from, func(passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error) {
+		return Restore(ctx, dir, passphrase, r)
+	})
+}
 
 // Restore fills the data directory dir, which must be empty or absent, from a file of `paas backup create`: the state,
 // the encryption key, a new identity for this host in the old cluster, and any repositories and images. A damaged
@@ -76,51 +89,7 @@ func restoreInto(ctx context.Context, b *backupfile.Reader, l layout) (*backupfi
 		return nil, err
 	}
 	repos := git.New(l.git(), l.hooks(), slog.New(slog.DiscardHandler))
-	return b.Each(func(h backupfile.PartHead, body io.Reader) error {
-		switch h.Kind {
-		case backupfile.PartGit:
-			return restoreRepository(ctx, b.State, repos, h, body)
-		case backupfile.PartImage:
-			p := registry.Piece{Content: h.Content, Size: h.Size, Body: body}
-			if h.Known {
-				p.Body = nil
-			}
-			return builder.Put(l.dir, p)
-		}
-		return backupfile.Damaged("it contains data that this version does not support").
-			WithHint("restore it with the version that created it, or a newer one")
-	})
-}
-
-// restoreRepository creates an app's repository with the refs in the state.
-func restoreRepository(ctx context.Context, st *cluster.State, repos *git.Repositories, h backupfile.PartHead, pack io.Reader) error {
-	app, err := st.RepositoryOwner(h.App)
-	record := st.Repository(h.App)
-	if err != nil || record == nil {
-		return backupfile.Damaged("it contains a repository of an unknown app").Wrap(err)
-	}
-	if _, err := git.Check(ctx); err != nil {
-		return err
-	}
-	repo, err := repos.Open(ctx, app)
-	if err != nil {
-		return err
-	}
-	cmd := repos.Command(ctx, []string{"GIT_DIR=" + repo}, "index-pack", "--stdin")
-	var stderr bytes.Buffer
-	cmd.Dir, cmd.Stdin, cmd.Stderr = repo, pack, &stderr
-	if err := git.Run(ctx, cmd); err != nil {
-		return errors.Join(fmt.Errorf("restore the repository of %s: git index-pack: %w: %.300s", h.App, err,
-			control.PlainLine(stderr.String())), context.Cause(ctx))
-	}
-	if err := git.SetShallow(repo, h.Shallow); err != nil {
-		return err
-	}
-	moves := git.Differences(nil, record, nil)
-	if !repos.Complete(ctx, repo, githost.TipsOf(moves)) {
-		return backupfile.Damaged("the repository of " + string(h.App) + " is incomplete")
-	}
-	return repos.MoveRefs(ctx, repo, moves)
+	return recovery.Unpack(ctx, b, repos, l.dir)
 }
 
 // moveTo moves the content of l to dir, its parent. The settings come last, because they mark the directory as

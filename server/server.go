@@ -24,6 +24,7 @@ import (
 	"paas/server/control/tasks"
 	"paas/server/data/backups"
 	"paas/server/data/databases"
+	"paas/server/data/recovery"
 	"paas/server/data/volumes"
 	"paas/server/deploy"
 	"paas/server/deploy/rehearsal"
@@ -59,6 +60,7 @@ type Server struct {
 	databases   *databases.Manager
 	volumes     *volumes.Manager
 	backups     *backups.Manager
+	recovery    *recovery.Manager
 	rehearsals  *rehearsal.Manager
 	tempCopies  *tempcopy.Maker
 	tasks       *tasks.Manager

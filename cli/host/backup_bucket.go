@@ -15,19 +15,20 @@ import (
 	"paas/identity"
 	"paas/internal/atomicfile"
 	"paas/server"
+	"paas/server/data/recovery"
 )
 
-// bucketSource is ReadRestore for package server.
-func bucketSource(in *command.Invocation, url string) (server.BucketSource, error) {
+// bucketSource is ReadRestore for package recovery.
+func bucketSource(in *command.Invocation, url string) (recovery.BucketSource, error) {
 	r, err := ReadRestore(in, url)
 	if err != nil {
-		return server.BucketSource{}, err
+		return recovery.BucketSource{}, err
 	}
 	return sourceOf(r), nil
 }
 
-func sourceOf(r *service.Restore) server.BucketSource {
-	return server.BucketSource{Bucket: &cluster.Bucket{URL: r.URL, KeyID: r.KeyID, Region: r.Region, CA: r.CA},
+func sourceOf(r *service.Restore) recovery.BucketSource {
+	return recovery.BucketSource{Bucket: &cluster.Bucket{URL: r.URL, KeyID: r.KeyID, Region: r.Region, CA: r.CA},
 		Secret: r.Secret, Passphrase: r.Passphrase, Backup: r.Backup, Wait: r.Wait, Test: r.Test}
 }
 
@@ -36,7 +37,7 @@ func listBucket(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	all, err := server.ListBucket(ctx, from)
+	all, err := recovery.ListBucket(ctx, from)
 	if err != nil {
 		return err
 	}
@@ -55,7 +56,7 @@ func verifyBucket(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	from.ReadData = in.Bool("read-data")
-	b, err := server.VerifyBucket(ctx, from)
+	b, err := recovery.VerifyBucket(ctx, from)
 	if err != nil {
 		return err
 	}
@@ -70,7 +71,7 @@ func verifyBucket(ctx context.Context, in *command.Invocation) error {
 }
 
 // printBucketContents lists the volumes of a backup, and the apps that it cannot restore.
-func printBucketContents(o *display.Output, b *server.BucketBackup) {
+func printBucketContents(o *display.Output, b *recovery.BucketBackup) {
 	for _, v := range b.Volumes {
 		if v.Until.IsZero() {
 			o.Warnf("volume %s of %s has no backup: %s", v.Name, v.App, v.Advice)
@@ -102,7 +103,7 @@ func restoreBucket(ctx context.Context, in *command.Invocation, dir, url string)
 	}
 	return in.Print(struct {
 		Data string `json:"data"`
-		*server.BucketBackup
+		*recovery.BucketBackup
 	}{dir, b}, func(o *display.Output) { printRestored(o, dir, b, from) })
 }
 
@@ -115,7 +116,7 @@ func Restore(ctx context.Context, in *command.Invocation, dir string, from *serv
 	return err
 }
 
-func fillFromBucket(ctx context.Context, dir string, from *service.Restore) (*server.BucketBackup, error) {
+func fillFromBucket(ctx context.Context, dir string, from *service.Restore) (*recovery.BucketBackup, error) {
 	b, err := server.RestoreBucket(ctx, dir, sourceOf(from))
 	if err != nil {
 		return nil, err
@@ -123,7 +124,7 @@ func fillFromBucket(ctx context.Context, dir string, from *service.Restore) (*se
 	return b, atomicfile.Write(filepath.Join(dir, restoredMark), []byte(from.Mark()), 0o600)
 }
 
-func printRestored(o *display.Output, dir string, b *server.BucketBackup, from *service.Restore) {
+func printRestored(o *display.Output, dir string, b *recovery.BucketBackup, from *service.Restore) {
 	o.Done("%s restored from backup %s, %s%s", dir, b.Backup.ID, format.Count(b.Apps, "app"), withImages(b.Verified))
 	printBucketContents(o, b)
 	if from.Test {

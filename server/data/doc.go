@@ -14,7 +14,8 @@
 //
 // For the loss of a whole cluster:
 //
-//   - statebackup stores the cluster state in a bucket, and backupfile in a file.
+//   - recovery backs up the cluster state, and prepares the state of a restored cluster.
+//   - statebackup is the format of those backups in a bucket, and backupfile in a file.
 //   - lineage finds the latest data of each volume in a bucket, and extract reads it without a cluster.
 //   - adoption takes over the volumes that a lost cluster has left on nodes.
 package data

@@ -22,6 +22,7 @@ import (
 	"paas/server/data/backupfile"
 	"paas/server/data/extract"
 	"paas/server/data/offsite"
+	"paas/server/data/recovery"
 )
 
 // Passphrase encrypts the backups of tests.
@@ -56,7 +57,7 @@ func (h *Host) Replace(backup []byte) *backupfile.Verified {
 }
 
 // UseBucket gives the host a bucket.
-func (h *Host) UseBucket(s3 *fakes3.Server) server.BucketSource {
+func (h *Host) UseBucket(s3 *fakes3.Server) recovery.BucketSource {
 	h.T.Helper()
 	s3.Objects = map[string][]byte{}
 	web := httptest.NewServer(s3)
@@ -65,9 +66,9 @@ func (h *Host) UseBucket(s3 *fakes3.Server) server.BucketSource {
 }
 
 // useBucketAt stores backups on the S3 server at a URL, and returns what a recovery from it needs.
-func (h *Host) useBucketAt(url string) server.BucketSource {
+func (h *Host) useBucketAt(url string) recovery.BucketSource {
 	h.T.Helper()
-	from := server.BucketSource{Bucket: &cluster.Bucket{URL: url + "/backups", KeyID: "id", Region: "here"}, Secret: "secret"}
+	from := recovery.BucketSource{Bucket: &cluster.Bucket{URL: url + "/backups", KeyID: "id", Region: "here"}, Secret: "secret"}
 	if err := h.Client.SetBackupStorage(h.T.Context(), api.BackupStorage{Bucket: from.Bucket, Secret: from.Secret}); err != nil {
 		h.T.Fatal(err)
 	}
@@ -95,7 +96,7 @@ func AwaitsSchedule(st *cluster.State) error {
 }
 
 // UseBucketInMemory is UseBucket for a bubble.
-func (h *Host) UseBucketInMemory(s3 *fakes3.Server) server.BucketSource {
+func (h *Host) UseBucketInMemory(s3 *fakes3.Server) recovery.BucketSource {
 	h.T.Helper()
 	address, web := heldport.Address(h.T), &http.Server{Handler: s3}
 	l, err := ListenInMemory(address)
@@ -113,7 +114,7 @@ type OffsiteVolume struct {
 	*Host
 	volume *api.VolumeInfo
 	S3     *fakes3.Server
-	From   server.BucketSource
+	From   recovery.BucketSource
 }
 
 // NewOffsiteVolume starts a host without a backup cache. It needs a bubble.
@@ -139,7 +140,7 @@ func (v OffsiteVolume) BackUp(name string) string {
 }
 
 // ExtractRequest returns a request that reads the volumes of blog from a bucket.
-func (h *Host) ExtractRequest(from server.BucketSource) extract.Request {
+func (h *Host) ExtractRequest(from recovery.BucketSource) extract.Request {
 	bucket, err := archive.NewBucket(from.Bucket, from.Secret, outgoing.Guard{Inside: true, Dial: Dial})
 	h.Must(err)
 	h.T.Cleanup(bucket.Close)

@@ -17,7 +17,7 @@ var unguarded = map[string]string{
 	"builder/registry/registrytest/push.go": "to the registries of tests",
 	"internal/issuance/lookup.go":           "DNS queries to the name servers of a domain",
 	"internal/issuance/probe.go":            "to ports 80 and 443 of a domain, except in container networks and at reserved addresses",
-	"server/backup_restored.go":             "to the nodes of a backup",
+	"server/data/recovery/restored.go":      "to the nodes of a backup",
 	"server/deploy/visit/visit.go":          "to one replica through its agent, whatever the URL is",
 	"server/network/certs/dns01.go":         "to the CA of the cluster's settings",
 	"server/network/certs/served.go":        "to the routers",

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/server"
 	"paas/server/data/extract"
+	"paas/server/data/recovery"
 	"paas/server/servertest"
 )
 
@@ -79,7 +79,7 @@ func TestAGapInTheBucketsLogIsReported(t *testing.T) {
 		m.s3.Lock()
 		delete(m.s3.Objects, logs[len(logs)-2])
 		m.s3.Unlock()
-		if b, err := server.VerifyBucket(m.ctx(), m.bucket); err != nil || !strings.Contains(strings.Join(b.Warnings, ""), "site-db has a gap") {
+		if b, err := recovery.VerifyBucket(m.ctx(), m.bucket); err != nil || !strings.Contains(strings.Join(b.Warnings, ""), "site-db has a gap") {
 			t.Errorf("verified %+v: %v", b, err)
 		}
 	})

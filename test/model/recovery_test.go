@@ -16,6 +16,7 @@ import (
 	"paas/cluster/setting"
 	"paas/internal/testutil/fakes3"
 	"paas/server"
+	"paas/server/data/recovery"
 	"paas/server/servertest"
 )
 
@@ -85,7 +86,7 @@ func (m *model) recoverableData() map[*cluster.Volume]string {
 }
 
 // restoreOnNewHost starts a server from the bucket, on a host like the given one but with an empty disk and no flags.
-func (m *model) restoreOnNewHost(like *servertest.Host, from server.BucketSource) (*servertest.Host, error) {
+func (m *model) restoreOnNewHost(like *servertest.Host, from recovery.BucketSource) (*servertest.Host, error) {
 	h := servertest.MakeHost(m.t, like.Images.Real)
 	h.Catalogs, h.Registry, h.RaftTimeout, h.Token = like.Catalogs, like.Registry, like.RaftTimeout, like.Token
 	h.Agent.Programs, h.Agent.MemoryBytes, h.Agent.Disk.Dump = m.programs, like.Agent.MemoryBytes, "empty"

@@ -16,7 +16,7 @@ import (
 	"paas/builder"
 	"paas/cluster"
 	"paas/internal/testutil/fakes3"
-	"paas/server"
+	"paas/server/data/recovery"
 	"paas/server/deploy"
 	"paas/server/git/forge/forgetest"
 	"paas/server/servertest"
@@ -40,7 +40,7 @@ type model struct {
 	counter  int
 	// s3 is nil until the cluster has its bucket.
 	s3     *fakes3.Server
-	bucket server.BucketSource
+	bucket recovery.BucketSource
 	// completed has the replicas that had exited when their hosts were lost. A recovery does not run them again.
 	completed []mesh.Assignment
 

@@ -17,6 +17,7 @@ import (
 	"paas/internal/testutil/fakes3"
 	"paas/server"
 	"paas/server/data/extract"
+	"paas/server/data/recovery"
 	"paas/server/servertest"
 )
 
@@ -112,7 +113,7 @@ func TestAFormerBucketIsReadWithoutItsCluster(t *testing.T) {
 			t.Errorf("extracted %.10q, want %.10q: %v", &got, want, err)
 		}
 		next.ReadData = true
-		if found, err := server.VerifyBucket(t.Context(), next); err != nil || found.Volumes[0].Until.IsZero() || len(found.Warnings) != 1 {
+		if found, err := recovery.VerifyBucket(t.Context(), next); err != nil || found.Volumes[0].Until.IsZero() || len(found.Warnings) != 1 {
 			t.Errorf("verified %+v: %v", found, err)
 		}
 	})
@@ -140,14 +141,14 @@ func TestVerifyFindsDamagedPacksWithoutACluster(t *testing.T) {
 		v.Stop()
 		reading := v.From
 		reading.ReadData = true
-		v.Must(servertest.ErrorOf(server.VerifyBucket(t.Context(), reading)))
+		v.Must(servertest.ErrorOf(recovery.VerifyBucket(t.Context(), reading)))
 		changePacks(v, flipFirstBit)
-		v.Must(servertest.ErrorOf(server.VerifyBucket(t.Context(), v.From)))
-		servertest.WantKind(t, servertest.ErrorOf(server.VerifyBucket(t.Context(), reading)), cluster.KindConflict, "data_backup")
+		v.Must(servertest.ErrorOf(recovery.VerifyBucket(t.Context(), v.From)))
+		servertest.WantKind(t, servertest.ErrorOf(recovery.VerifyBucket(t.Context(), reading)), cluster.KindConflict, "data_backup")
 		changePacks(v, func(content []byte) []byte { return content[1:] })
-		servertest.WantKind(t, servertest.ErrorOf(server.VerifyBucket(t.Context(), v.From)), cluster.KindConflict, "data_backup")
+		servertest.WantKind(t, servertest.ErrorOf(recovery.VerifyBucket(t.Context(), v.From)), cluster.KindConflict, "data_backup")
 		changePacks(v, func([]byte) []byte { return nil })
-		servertest.WantKind(t, servertest.ErrorOf(server.VerifyBucket(t.Context(), v.From)), cluster.KindConflict, "data_backup")
+		servertest.WantKind(t, servertest.ErrorOf(recovery.VerifyBucket(t.Context(), v.From)), cluster.KindConflict, "data_backup")
 	})
 }
 
@@ -202,7 +203,7 @@ func TestARecoveryWaitsForAFormerBucketThatMayHaveTheLatestData(t *testing.T) {
 }
 
 // wantExtracted reads the latest backup from the bucket alone.
-func wantExtracted(h *servertest.Host, from server.BucketSource, want string) {
+func wantExtracted(h *servertest.Host, from recovery.BucketSource, want string) {
 	h.T.Helper()
 	var got bytes.Buffer
 	b, err := extract.Find(h.T.Context(), h.ExtractRequest(from))

@@ -19,6 +19,7 @@ import (
 	"paas/server/data/archive"
 	"paas/server/data/archive/chunk"
 	"paas/server/data/extract"
+	"paas/server/data/recovery"
 	"paas/server/servertest"
 )
 
@@ -33,7 +34,7 @@ const (
 type distantDatabase struct {
 	*servertest.Host
 	s3      *fakes3.Server
-	from    server.BucketSource
+	from    recovery.BucketSource
 	volume  cluster.VolumeID
 	archive cluster.ArchiveID
 }

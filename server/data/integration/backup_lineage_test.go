@@ -16,17 +16,18 @@ import (
 	"paas/internal/testutil/fakes3"
 	"paas/internal/testutil/heldport"
 	"paas/server"
+	"paas/server/data/recovery"
 	"paas/server/servertest"
 )
 
 // recoverFrom replaces a stopped host by one that is restored from a bucket, and returns the content of its volume.
-func recoverFrom(h *servertest.Host, from server.BucketSource) (string, *server.BucketBackup) {
+func recoverFrom(h *servertest.Host, from recovery.BucketSource) (string, *recovery.BucketBackup) {
 	h.T.Helper()
 	return recoverWith(h, &servertest.StubDisk{}, from)
 }
 
 // recoverWith is recoverFrom for a host that has the volumes of disk.
-func recoverWith(h *servertest.Host, disk *servertest.StubDisk, from server.BucketSource) (string, *server.BucketBackup) {
+func recoverWith(h *servertest.Host, disk *servertest.StubDisk, from recovery.BucketSource) (string, *recovery.BucketBackup) {
 	h.T.Helper()
 	h.Dir, h.Listen, h.Agent = filepath.Join(h.T.TempDir(), "data"), heldport.Address(h.T), servertest.NewStubAgent(h.T)
 	h.Agent.Disk = disk
@@ -132,7 +133,7 @@ func TestANewVolumeWithTheNameOfARecoveredOneIsBackedUp(t *testing.T) {
 }
 
 // hostWithBucket is hostWithVolume for a bubble.
-func hostWithBucket(t *testing.T) (*servertest.Host, *api.VolumeInfo, server.BucketSource) {
+func hostWithBucket(t *testing.T) (*servertest.Host, *api.VolumeInfo, recovery.BucketSource) {
 	h := servertest.NewHost(t)
 	h.CreateApp("blog")
 	h.MustDeploy("blog", servertest.Procfile("web: ok\n"))
@@ -203,7 +204,7 @@ func TestARecoveryAsksIfTheOriginalOutlivedItsCopy(t *testing.T) {
 	h.BackUpFiles(h.AwaitVolume("data", "is used", servertest.InUse), "copy")
 	saveState(h, "copy")
 	h.Stop()
-	if _, err := server.VerifyBucket(t.Context(), from); err != nil {
+	if _, err := recovery.VerifyBucket(t.Context(), from); err != nil {
 		t.Fatalf("after an ordinary recovery: %v", err)
 	}
 
@@ -217,7 +218,7 @@ func TestARecoveryAsksIfTheOriginalOutlivedItsCopy(t *testing.T) {
 	})
 	want := h.BackUpFiles(data, "order")
 	h.Stop()
-	if _, err := server.VerifyBucket(t.Context(), from); err == nil || !strings.Contains(err.Error(), "of the original cluster, which wrote data") {
+	if _, err := recovery.VerifyBucket(t.Context(), from); err == nil || !strings.Contains(err.Error(), "of the original cluster, which wrote data") {
 		t.Fatalf("at a fork: %v", err)
 	}
 	from.Backup = original

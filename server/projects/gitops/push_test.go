@@ -14,7 +14,7 @@ import (
 	"paas/cluster"
 	"paas/internal/testutil/fakes3"
 	"paas/internal/testutil/fixture"
-	"paas/server"
+	"paas/server/data/recovery"
 	"paas/server/servertest"
 )
 
@@ -218,8 +218,8 @@ func TestTheBucketHasTheRepositoriesOfProjects(t *testing.T) {
 	h := servertest.NewHost(t)
 	newProjectClone(h, "services: {web: {build: web, ports: ['3000']}}").Must("push", "paas", "main")
 	from := h.UseBucket(&fakes3.Server{})
-	h.Await("the bucket has a backup", func() bool { return servertest.ErrorOf(server.ListBucket(t.Context(), from)) == nil })
-	if b, err := server.VerifyBucket(t.Context(), from); err != nil || b.Repositories != 1 || b.LostRepositories != nil {
+	h.Await("the bucket has a backup", func() bool { return servertest.ErrorOf(recovery.ListBucket(t.Context(), from)) == nil })
+	if b, err := recovery.VerifyBucket(t.Context(), from); err != nil || b.Repositories != 1 || b.LostRepositories != nil {
 		t.Errorf("got %+v, %v", b, err)
 	}
 }

@@ -1,4 +1,4 @@
-package server
+package recovery
 
 import (
 	"context"
@@ -90,9 +90,9 @@ func VerifyBucket(ctx context.Context, from BucketSource) (*BucketBackup, error)
 	return b, err
 }
 
-// RestoreBucket is Restore for a backup in a bucket. The server that starts in dir then refills the volumes that no
-// host has any more. It refuses if a server of the cluster still responds.
-func RestoreBucket(ctx context.Context, dir string, from BucketSource) (*BucketBackup, error) {
+// FromBucket passes a backup in a bucket to restore. Its state makes the restored cluster refill the volumes that no node
+// has any more. It refuses if a server of the cluster still responds.
+func FromBucket(ctx context.Context, from BucketSource, restore backupTaker) (*BucketBackup, error) {
 	takesEntry := false
 	found, err := from.read(ctx, func(st *cluster.State, h backupfile.Head, volumes []RestoredVolume) (*cluster.State, error) {
 		if err := noServerResponds(ctx, st); err != nil {
@@ -111,9 +111,7 @@ func RestoreBucket(ctx context.Context, dir string, from BucketSource) (*BucketB
 		}
 		takesEntry = setting.Floating(st) != "" || setting.KeepsDNS(st)
 		return st, err
-	}, func(passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error) {
-		return Restore(ctx, dir, passphrase, r)
-	})
+	}, restore)
 	if err == nil && takesEntry {
 		found.Warnings = append(found.Warnings, "this cluster takes over the original's floating address or DNS records when it starts")
 	}

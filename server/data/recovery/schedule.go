@@ -1,4 +1,4 @@
-package server
+package recovery
 
 import (
 	"cmp"
@@ -38,12 +38,6 @@ const (
 	partialBackup = "partial"
 )
 
-// stateBackups backs the cluster state up to the bucket while this server leads.
-type stateBackups struct {
-	*saver
-	archives *backups.Manager
-}
-
 // stateProgress is the leader's memory of one bucket.
 type stateProgress struct {
 	settings         *cluster.BackupSettings
@@ -55,32 +49,32 @@ type stateProgress struct {
 	described        map[cluster.ArchiveID]cluster.VolumeID
 }
 
-// Run makes backups whenever they are due, until ctx ends.
-func (s *stateBackups) Run(ctx context.Context) error {
-	defer s.archives.ReportStateBackup(nil, nil)
+// runSchedule makes backups whenever they are due, until ctx ends.
+func (m *Manager) runSchedule(ctx context.Context) error {
+	defer m.config.Backups.ReportStateBackup(nil, nil)
 	var p stateProgress
 	for {
-		st, began := s.Store.State(), time.Now()
+		st, began := m.Store.State(), time.Now()
 		if settings := st.BackupSettings(); settings != p.settings {
 			p = stateProgress{settings: settings, described: map[cluster.ArchiveID]cluster.VolumeID{}}
-			s.archives.ReportStateBackup(nil, nil)
+			m.config.Backups.ReportStateBackup(nil, nil)
 		}
 		var made bool
 		var err error
 		if p.settings != nil && p.settings.Bucket != nil && !p.settings.Test {
-			made, err = s.saveIfDue(ctx, &p)
-			s.report(ctx, &p, err)
+			made, err = m.saveIfDue(ctx, &p)
+			m.report(ctx, &p, err)
 		}
-		s.pause(ctx, &p, func(ctx context.Context) {
+		m.pause(ctx, &p, func(ctx context.Context) {
 			switch {
 			case err != nil:
 				waiting, cancel := context.WithTimeout(ctx, wait.Delay(stateGap, backups.RetryDelay, p.failures))
-				_ = s.Until(waiting, func(st *cluster.State) (bool, error) { return st.BackupSettings() != p.settings, nil })
+				_ = m.Until(waiting, func(st *cluster.State) (bool, error) { return st.BackupSettings() != p.settings, nil })
 				cancel()
 			case made: // a large state takes at most 20 % of the time
 				_ = wait.Sleep(ctx, min(max(stateGap, 4*time.Since(began)), time.Minute))
 			default:
-				_ = s.AwaitChange(ctx, st, stateListEvery)
+				_ = m.AwaitChange(ctx, st, stateListEvery)
 			}
 			_ = wait.Sleep(ctx, stateSettle)
 		})
@@ -91,11 +85,11 @@ func (s *stateBackups) Run(ctx context.Context) error {
 }
 
 // pause runs sleep, and ends it early if a user waits for a backup.
-func (s *stateBackups) pause(ctx context.Context, p *stateProgress, sleep func(context.Context)) {
+func (m *Manager) pause(ctx context.Context, p *stateProgress, sleep func(context.Context)) {
 	ctx, cancel := context.WithCancel(ctx)
 	wanted := make(chan bool)
 	go func() {
-		woken := wait.For(ctx, s.archives.StateWanted())
+		woken := wait.For(ctx, m.config.Backups.StateWanted())
 		cancel()
 		wanted <- woken
 	}()
@@ -105,61 +99,61 @@ func (s *stateBackups) pause(ctx context.Context, p *stateProgress, sleep func(c
 }
 
 // report publishes the result, and records the first of several failures.
-func (s *stateBackups) report(ctx context.Context, p *stateProgress, err error) {
-	s.archives.ReportStateBackup(p.settings.Bucket, &api.StateBackup{ID: p.newest.ID, At: p.newest.At, Failure: control.FailureText(err)})
+func (m *Manager) report(ctx context.Context, p *stateProgress, err error) {
+	m.config.Backups.ReportStateBackup(p.settings.Bucket, &api.StateBackup{ID: p.newest.ID, At: p.newest.At, Failure: control.FailureText(err)})
 	if err == nil {
 		p.failures = 0
 	} else {
 		p.failures++
 		if p.failures == 1 && ctx.Err() == nil {
-			s.Log.Warn("scheduled backup of the cluster state failed", "err", err)
-			s.Audit(ctx, "backup.failed", "", "", "the scheduled backup of the cluster state failed: %s", control.FailureText(err))
+			m.Log.Warn("scheduled backup of the cluster state failed", "err", err)
+			m.Audit(ctx, "backup.failed", "", "", "the scheduled backup of the cluster state failed: %s", control.FailureText(err))
 		}
 	}
 }
 
-func (s *stateBackups) saveIfDue(ctx context.Context, p *stateProgress) (made bool, err error) {
+func (m *Manager) saveIfDue(ctx context.Context, p *stateProgress) (made bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, backups.TimeLimit)
 	defer cancel()
-	bucket := s.archives.BucketFor(p.settings)
-	key, err := s.archives.Key(ctx)
+	bucket := m.config.Backups.BucketFor(p.settings)
+	key, err := m.config.Backups.Key(ctx)
 	if err != nil || bucket == nil {
 		return false, cmp.Or(err, errors.New("the bucket settings are not usable; set them again: paas backup storage set URL"))
 	}
 	repository := statebackup.Repository{Storage: bucket, Key: key}
 	if p.wanted || time.Since(p.listedAt) >= stateListEvery {
-		if err := s.list(ctx, repository, p); err != nil {
+		if err := m.list(ctx, repository, p); err != nil {
 			return false, err
 		}
 	}
-	undescribed := describeArchives(ctx, s.Store.State(), bucket, key, p) // the newest state needs no descriptions
+	undescribed := describeArchives(ctx, m.Store.State(), bucket, key, p) // the newest state needs no descriptions
 	defer func() { err = cmp.Or(err, undescribed) }()
 	// A backup after another cluster's restore shows a later restore that this cluster outlived it.
-	if !p.wanted && p.newest.Fingerprint == fingerprint(s.Store.State()) && !p.fork.After(p.newest.At) &&
+	if !p.wanted && p.newest.Fingerprint == fingerprint(m.Store.State()) && !p.fork.After(p.newest.At) &&
 		time.Since(p.newest.At).Abs() < statebackup.Every-2*stateListEvery {
 		return false, nil
 	}
-	if err := s.save(ctx, repository, p); err != nil {
+	if err := m.save(ctx, repository, p); err != nil {
 		return false, err
 	}
 	if time.Since(p.pruned) >= statePruneEvery {
-		err := errors.Join(repository.Prune(ctx, p.settings.RestoredAt, time.Now()), pruneDescriptions(ctx, s.Store.State(), bucket, key))
+		err := errors.Join(repository.Prune(ctx, p.settings.RestoredAt, time.Now()), pruneDescriptions(ctx, m.Store.State(), bucket, key))
 		if err != nil && ctx.Err() == nil {
-			s.Log.Warn("failed to remove old backups of the cluster state", "err", err)
+			m.Log.Warn("failed to remove old backups of the cluster state", "err", err)
 		}
 		p.pruned = time.Now()
 	}
 	return true, nil
 }
 
-func (s *stateBackups) list(ctx context.Context, repository statebackup.Repository, p *stateProgress) error {
+func (m *Manager) list(ctx context.Context, repository statebackup.Repository, p *stateProgress) error {
 	all, _, err := repository.List(ctx)
 	if err != nil {
 		return err
 	}
 	if p.newest.ID != "" && !slices.ContainsFunc(all, func(b statebackup.Backup) bool { return b.ID == p.newest.ID }) {
 		clear(p.described) // the bucket may have been emptied
-		s.archives.InvalidateListings()
+		m.config.Backups.InvalidateListings()
 	}
 	known := p.fork
 	p.newest, p.listedAt = statebackup.Backup{}, time.Now()
@@ -171,35 +165,35 @@ func (s *stateBackups) list(ctx context.Context, repository statebackup.Reposito
 		}
 	}
 	if p.fork.After(known) && p.fork.After(p.newest.At) {
-		s.Audit(ctx, "backup.forked", "", "", "another cluster was restored from this cluster's backups at %s", format.Second(p.fork))
+		m.Audit(ctx, "backup.forked", "", "", "another cluster was restored from this cluster's backups at %s", format.Second(p.fork))
 	}
 	return nil
 }
 
 // save makes one backup. If images or repositories are out of reach, it saves the rest and then fails.
-func (s *stateBackups) save(ctx context.Context, repository statebackup.Repository, p *stateProgress) error {
-	w, err := repository.Begin(ctx, p.settings.RestoredAt, s.layout.tmp())
+func (m *Manager) save(ctx context.Context, repository statebackup.Repository, p *stateProgress) error {
+	w, err := repository.Begin(ctx, p.settings.RestoredAt, m.config.TempDir)
 	if err != nil {
 		return err
 	}
 	var lacks error
-	for app := range s.Store.State().RepositoryOwners() {
-		syncErr := s.git.Sync(ctx, app.Name)
+	for app := range m.Store.State().RepositoryOwners() {
+		syncErr := m.config.Git.Sync(ctx, app.Name)
 		lacks = cmp.Or(lacks, syncErr)
 	}
-	st, err := s.Store.Read(ctx)
+	st, err := m.Store.Read(ctx)
 	if err != nil {
 		return err
 	}
 	by, mark := control.Platform(), fingerprint(st)
-	repositoriesErr := s.addRepositories(ctx, w, st)
-	imagesErr := s.addImages(ctx, w, st)
+	repositoriesErr := m.addRepositories(ctx, w, st)
+	imagesErr := m.addImages(ctx, w, st)
 	if lacks = cmp.Or(repositoriesErr, imagesErr, lacks); lacks != nil {
 		if mark = partialBackup + mark; mark == p.newest.Fingerprint && time.Since(p.newest.At).Abs() < statebackup.Every {
 			return lacks
 		}
 	}
-	head := backupfile.Head{Format: backupfile.FullFormat, SealKey: s.trust.sealKey}
+	head := backupfile.Head{Format: backupfile.FullFormat, SealKey: m.config.SealKey}
 	made, err := w.Commit(ctx, by.At, mark, func(to io.Writer) error {
 		if err := backupfile.WriteHead(to, head); err != nil {
 			return err
@@ -213,8 +207,8 @@ func (s *stateBackups) save(ctx context.Context, repository statebackup.Reposito
 	if lacks != nil {
 		return lacks
 	}
-	if _, err := s.Store.Propose(ctx, command.NoteBackup{By: by}); err != nil && ctx.Err() == nil {
-		s.Log.Warn("failed to record the backup time", "err", err) // the backup itself is complete
+	if _, err := m.Store.Propose(ctx, command.NoteBackup{By: by}); err != nil && ctx.Err() == nil {
+		m.Log.Warn("failed to record the backup time", "err", err) // the backup itself is complete
 	}
 	return nil
 }
@@ -228,9 +222,9 @@ func addPart(ctx context.Context, w *statebackup.Writer, h backupfile.PartHead, 
 }
 
 // addRepositories adds all repositories that it can, and returns the first failure.
-func (s *stateBackups) addRepositories(ctx context.Context, w *statebackup.Writer, st *cluster.State) (first error) {
+func (m *Manager) addRepositories(ctx context.Context, w *statebackup.Writer, st *cluster.State) (first error) {
 	for _, app := range backupfile.Required(st).Repositories {
-		err := s.packRepository(ctx, st, app, func(h backupfile.PartHead, body func(io.Writer) error) error {
+		err := m.packRepository(ctx, st, app, func(h backupfile.PartHead, body func(io.Writer) error) error {
 			key := []string{backupfile.PartGit, string(app.Key()), strings.Join(h.Shallow, ",")}
 			for _, ref := range st.Repository(app.Name).Refs {
 				key = append(key, ref.Hash)
@@ -245,9 +239,9 @@ func (s *stateBackups) addRepositories(ctx context.Context, w *statebackup.Write
 }
 
 // addImages adds all images that it can, and returns the first failure. An image that no server has cannot run, either.
-func (s *stateBackups) addImages(ctx context.Context, w *statebackup.Writer, st *cluster.State) (first error) {
+func (m *Manager) addImages(ctx context.Context, w *statebackup.Writer, st *cluster.State) (first error) {
 	for _, image := range backupfile.Required(st).Images {
-		err := s.images.Read(ctx, image, func(p registry.Piece) error {
+		err := m.config.Images.Read(ctx, image, func(p registry.Piece) error {
 			return addPart(ctx, w, backupfile.PartHead{Kind: backupfile.PartImage, Content: p.Content, Size: p.Size}, p.Digest, func(to io.Writer) error {
 				_, err := io.Copy(to, p.Body)
 				return err

@@ -1,4 +1,4 @@
-package server
+package recovery
 
 import (
 	"bytes"
@@ -14,9 +14,7 @@ import (
 	"paas/identity"
 	"paas/server/control"
 	"paas/server/data/backupfile"
-	"paas/server/deploy"
 	"paas/server/git"
-	"paas/server/git/githost"
 	"paas/store/codec"
 	"paas/store/command"
 )
@@ -24,39 +22,38 @@ import (
 // minPassphrase is the minimum length of a backup's passphrase.
 const minPassphrase = 8
 
-// Backup implements api.ClusterService. The sealing key goes along, encrypted like
-// all the rest: without it the state's secrets could not be opened.
-func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Writer) error {
+// Backup writes a backup file for api.ClusterService, and records its time.
+func (m *Manager) Backup(ctx context.Context, in api.MakeBackup, w io.Writer) error {
 	if len(in.Passphrase) < minPassphrase {
 		return cluster.Invalid("passphrase", "the passphrase is too short").Because("it must have at least %d characters", minPassphrase).
 			WithFixes(cluster.Fix{Text: "generate one: head -c 24 /dev/urandom | base64 > pass.txt"},
 				cluster.NewFix("then use it", "paas backup create --passphrase-file pass.txt"))
 	}
-	st, err := s.Store.Read(ctx) // what was acknowledged before now is in it
+	st, err := m.Store.Read(ctx) // what was acknowledged before now is in it
 	if err != nil {
 		return err
 	}
 	if in.Images {
-		err = s.saver.writeFull(ctx, w, st, in.Passphrase)
+		err = m.writeFull(ctx, w, st, in.Passphrase)
 	} else {
-		err = s.saver.trust.writeStateBackup(w, st, in.Passphrase)
+		err = m.WriteState(w, st, in.Passphrase)
 	}
 	if err != nil {
 		return err
 	}
-	if _, err := s.Store.Propose(ctx, command.NoteBackup{By: s.By(ctx)}); err != nil {
-		s.Log.Warn("failed to record the backup time", "err", err) // the backup is whole
+	if _, err := m.Store.Propose(ctx, command.NoteBackup{By: m.By(ctx)}); err != nil {
+		m.Log.Warn("failed to record the backup time", "err", err) // the backup is whole
 	}
 	return nil
 }
 
 // writeBackup writes an encrypted backup file in a format. body writes what follows the head.
-func (t *trust) writeBackup(w io.Writer, format int, passphrase cluster.Redacted, body func(io.Writer) error) error {
+func (m *Manager) writeBackup(w io.Writer, format int, passphrase cluster.Redacted, body func(io.Writer) error) error {
 	enc, err := identity.EncryptBackup(w, passphrase)
 	if err != nil {
 		return err
 	}
-	if err := backupfile.WriteHead(enc, backupfile.Head{Format: format, SealKey: t.sealKey}); err != nil {
+	if err := backupfile.WriteHead(enc, backupfile.Head{Format: format, SealKey: m.config.SealKey}); err != nil {
 		return fmt.Errorf("write backup: %w", err)
 	}
 	if err := body(enc); err != nil {
@@ -65,48 +62,39 @@ func (t *trust) writeBackup(w io.Writer, format int, passphrase cluster.Redacted
 	return enc.Close()
 }
 
-// writeStateBackup writes a backup file without repositories and images.
-func (t *trust) writeStateBackup(w io.Writer, st *cluster.State, passphrase cluster.Redacted) error {
-	return t.writeBackup(w, backupfile.StateFormat, passphrase, func(w io.Writer) error { return codec.WriteBackup(w, st) })
+// WriteState writes a backup file without repositories and images.
+func (m *Manager) WriteState(w io.Writer, st *cluster.State, passphrase cluster.Redacted) error {
+	return m.writeBackup(w, backupfile.StateFormat, passphrase, func(w io.Writer) error { return codec.WriteBackup(w, st) })
 }
 
 // writeFull writes a backup file with repositories and images.
-func (a *saver) writeFull(ctx context.Context, w io.Writer, st *cluster.State, passphrase cluster.Redacted) error {
-	st, images, err := a.gather(ctx, st)
+func (m *Manager) writeFull(ctx context.Context, w io.Writer, st *cluster.State, passphrase cluster.Redacted) error {
+	st, images, err := m.gather(ctx, st)
 	if err != nil {
 		return err
 	}
-	return a.trust.writeBackup(w, backupfile.FullFormat, passphrase, func(w io.Writer) error {
-		return a.write(ctx, backupfile.PartWriter{Writer: w}, st, images)
+	return m.writeBackup(w, backupfile.FullFormat, passphrase, func(w io.Writer) error {
+		return m.write(ctx, backupfile.PartWriter{Writer: w}, st, images)
 	})
-}
-
-// saver puts what apps need to serve beside the state in backups.
-type saver struct {
-	*control.Plane
-	images deploy.Images
-	git    *githost.Host
-	trust  *trust
-	layout layout
 }
 
 // gather brings what this server lacks from the others, while there still is a way to say why it
 // cannot. It returns the state to back up and the images of it that there are.
-func (a *saver) gather(ctx context.Context, st *cluster.State) (*cluster.State, []cluster.Image, error) {
+func (m *Manager) gather(ctx context.Context, st *cluster.State) (*cluster.State, []cluster.Image, error) {
 	for app := range st.RepositoryOwners() {
-		if err := a.git.Sync(ctx, app.Name); err != nil {
+		if err := m.config.Git.Sync(ctx, app.Name); err != nil {
 			return nil, nil, cluster.Errorf(cluster.KindUnavailable, "backup", "the backup failed").
 				Because("the git repository of %s cannot be fetched completely: %v", app.Name, err).
 				WithFixes(cluster.NewFix("check that all servers are up", "paas nodes"),
 					cluster.Fix{Text: "or omit --with-images to skip images and repositories"}).Wrap(err)
 		}
 	}
-	st = a.Store.State() // what no server has any more is not in it
+	st = m.Store.State() // what no server has any more is not in it
 	var there []cluster.Image
 	for _, image := range backupfile.Required(st).Images {
-		err := a.images.Ensure(ctx, image)
+		err := m.config.Images.Ensure(ctx, image)
 		if cluster.KindOf(err) == cluster.KindNotFound { // its app cannot serve today, either
-			a.Log.Warn("image is missing from the backup: no server has it", "repository", image.Repository, "digest", image.Digest)
+			m.Log.Warn("image is missing from the backup: no server has it", "repository", image.Repository, "digest", image.Digest)
 			continue
 		}
 		if err != nil {
@@ -121,18 +109,18 @@ func (a *saver) gather(ctx context.Context, st *cluster.State) (*cluster.State, 
 }
 
 // write streams all parts.
-func (a *saver) write(ctx context.Context, out backupfile.PartWriter, st *cluster.State, images []cluster.Image) error {
+func (m *Manager) write(ctx context.Context, out backupfile.PartWriter, st *cluster.State, images []cluster.Image) error {
 	if err := out.WritePart(backupfile.PartHead{Kind: backupfile.PartState}, func(w io.Writer) error { return codec.WriteBackup(w, st) }); err != nil {
 		return err
 	}
 	for _, app := range backupfile.Required(st).Repositories {
-		if err := a.packRepository(ctx, st, app, out.WritePart); err != nil {
+		if err := m.packRepository(ctx, st, app, out.WritePart); err != nil {
 			return fmt.Errorf("back up the repository of %s: %w", app.Name, err)
 		}
 	}
 	known := map[string]bool{}
 	for _, image := range images {
-		err := a.images.Read(ctx, image, func(p registry.Piece) error {
+		err := m.config.Images.Read(ctx, image, func(p registry.Piece) error {
 			h := backupfile.PartHead{Kind: backupfile.PartImage, Content: p.Content, Size: p.Size, Known: known[p.Digest]}
 			if h.Known {
 				return out.WritePart(h, nil)
@@ -148,9 +136,9 @@ func (a *saver) write(ctx context.Context, out backupfile.PartWriter, st *cluste
 }
 
 // packRepository gives add the part with all that an app's branches and tags lead to.
-func (a *saver) packRepository(ctx context.Context, st *cluster.State, app *cluster.App,
+func (m *Manager) packRepository(ctx context.Context, st *cluster.State, app *cluster.App,
 	add func(backupfile.PartHead, func(io.Writer) error) error) error {
-	repos, record := a.git.Repositories(), st.Repository(app.Name)
+	repos, record := m.config.Git.Repositories(), st.Repository(app.Name)
 	repo := repos.Path(app.Key())
 	ends, err := git.Shallow(repo)
 	if err != nil {

@@ -1,4 +1,4 @@
-package server
+package recovery
 
 import (
 	"context"
@@ -17,9 +17,8 @@ import (
 	"paas/store/codec"
 )
 
-// RestoreFile is Restore for a server that may get a new address. It prints a login when it starts, and keeps its
-// scheduled backups apart from the original cluster's.
-func RestoreFile(ctx context.Context, dir string, passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error) {
+// FromFile passes a backup file to restore, with a state that is marked as restored.
+func FromFile(ctx context.Context, passphrase cluster.Redacted, r io.Reader, restore backupTaker) (*backupfile.Verified, error) {
 	b, err := backupfile.Open(passphrase, r)
 	if err != nil {
 		return nil, err
@@ -27,9 +26,7 @@ func RestoreFile(ctx context.Context, dir string, passphrase cluster.Redacted, r
 	return asBackupFile(ctx, b.Head, asRestored(b.State, time.Now().UTC()), func(_ context.Context, w io.Writer) error {
 		_, err := io.Copy(w, b.Rest)
 		return backupfile.Explain(err)
-	}, func(passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error) {
-		return Restore(ctx, dir, passphrase, r)
-	})
+	}, restore)
 }
 
 // backupTaker reads a backup file.
