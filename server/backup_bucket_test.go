@@ -99,7 +99,7 @@ func TestARestoredFileOffersALogin(t *testing.T) {
 		backup, _ := h.Backup(false)
 		h.Stop()
 		h.Dir, h.Listen = h.Dir+"-restored", heldport.Address(t)
-		if _, err := server.RestoreFile(t.Context(), h.Dir, servertest.Passphrase, bytes.NewReader(backup)); err != nil {
+		if _, err := server.Restore(t.Context(), h.Dir, servertest.Passphrase, bytes.NewReader(backup)); err != nil {
 			t.Fatal(err)
 		}
 		h.Start()

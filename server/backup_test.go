@@ -93,8 +93,8 @@ func TestADamagedBackupChangesNothing(t *testing.T) {
 	for name, data := range map[string][]byte{"cut in the middle": backup[:len(backup)/2], "without its last byte": backup[:len(backup)-1],
 		"changed at the end": flipped(len(backup) - 20), "with something behind it": append(bytes.Clone(backup), 0)} {
 		dir := filepath.Join(t.TempDir(), "data")
-		if _, err := server.Restore(t.Context(), dir, servertest.Passphrase, bytes.NewReader(data)); err == nil {
-			t.Errorf("%s: it was restored", name)
+		if _, err := server.Restore(t.Context(), dir, servertest.Passphrase, bytes.NewReader(data)); cluster.KindOf(err) != cluster.KindInvalid {
+			t.Errorf("%s: the restore returns %v", name, err)
 		}
 		if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s: the data directory is there: %v", name, err)

@@ -26,25 +26,26 @@ import (
 // restoring is the subdirectory of a data directory that a restore fills first.
 const restoring = ".restoring"
 
-// RestoreFile is Restore for a server that may get a new address. It prints a login when it starts, and keeps its
-// scheduled backups apart from the original cluster's.
-func RestoreFile(ctx context.Context, dir string, passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error) {
-	return recovery.FromFile(ctx, passphrase, r, func(passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error) {
-		return Restore(ctx, dir, passphrase, r)
-	})
-}
-
-// RestoreBucket is RestoreFile for a backup in a bucket; see recovery.FromBucket.
-func RestoreBucket(ctx context.Context, dir string, from recovery.BucketSource) (*recovery.BucketBackup, error) {
-	return recovery.FromBucket(ctx, from, func(passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error) {
-		return Restore(ctx, dir, passphrase, r)
-	})
-}
-
 // Restore fills the data directory dir, which must be empty or absent, from a file of `paas backup create`: the state,
 // the encryption key, a new identity for this host in the old cluster, and any repositories and images. A damaged
 // backup changes nothing. Server and agents must be stopped.
+//
+// The restored server may have a new address. It prints a login when it starts, and keeps its scheduled backups apart
+// from the original cluster's.
 func Restore(ctx context.Context, dir string, passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error) {
+	b, err := recovery.OpenFile(passphrase, r)
+	if err != nil {
+		return nil, err
+	}
+	return restore(ctx, dir, b)
+}
+
+// RestoreBucket is Restore for a backup in a bucket; see recovery.FromBucket.
+func RestoreBucket(ctx context.Context, dir string, from recovery.BucketSource) (*recovery.BucketBackup, error) {
+	return recovery.FromBucket(ctx, from, func(b *backupfile.Reader) (*backupfile.Verified, error) { return restore(ctx, dir, b) })
+}
+
+func restore(ctx context.Context, dir string, b *backupfile.Reader) (*backupfile.Verified, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("restore backup: %w", err)
@@ -57,13 +58,8 @@ func Restore(ctx context.Context, dir string, passphrase cluster.Redacted, r io.
 				WithHint("move it aside, or choose a new one with: --data DIR")
 		}
 	}
-	b, err := backupfile.Open(passphrase, r)
-	if err != nil {
-		return nil, err
-	}
 	next := layout{filepath.Join(dir, restoring)}
 	v, err := restoreInto(ctx, b, next)
-	err = backupfile.Explain(err)
 	if err == nil {
 		err = next.moveTo(dir)
 	}
@@ -85,11 +81,10 @@ func restoreInto(ctx context.Context, b *backupfile.Reader, l layout) (*backupfi
 	if err := l.make(); err != nil {
 		return nil, err
 	}
-	if err := l.adopt(b.Head, b.State, b.Snapshot); err != nil {
+	if err := l.adopt(b); err != nil {
 		return nil, err
 	}
-	repos := git.New(l.git(), l.hooks(), slog.New(slog.DiscardHandler))
-	return recovery.Unpack(ctx, b, repos, l.dir)
+	return recovery.Unpack(ctx, b, git.New(l.git(), l.hooks(), slog.New(slog.DiscardHandler)), l.dir)
 }
 
 // moveTo moves the content of l to dir, its parent. The settings come last, because they mark the directory as
@@ -118,24 +113,16 @@ func (l layout) moveTo(dir string) error {
 }
 
 // adopt makes l the data directory of a new server of the cluster in a backup.
-func (l layout) adopt(h backupfile.Head, st *cluster.State, body []byte) error {
-	sealer, err := identity.NewSealer(h.SealKey)
+func (l layout) adopt(b *backupfile.Reader) error {
+	if err := atomicfile.Write(l.sealKey(), identity.EncodeSealKey(b.SealKey), 0o600); err != nil {
+		return err
+	}
+	if err := writeSettings(l, *b.State.Settings()); err != nil {
+		return err
+	}
+	t, err := openTrust(l, "", sans{}, time.Now()) // it creates the node's identity, as on a first start
 	if err != nil {
 		return err
 	}
-	t := &trust{settings: *st.Settings(), sealer: sealer}
-	if t.authority, err = t.open(t.settings.CACertificate, t.settings.CAKey, purposeCA); err != nil {
-		return err
-	}
-	id := cluster.NodeID(identity.NewID())
-	if err := store.RestoreBackup(l.raft(), id, bytes.NewReader(body)); err != nil {
-		return err
-	}
-	if err := atomicfile.Write(l.sealKey(), identity.EncodeSealKey(h.SealKey), 0o600); err != nil {
-		return err
-	}
-	if _, err := t.issueNode(l, id, sans{}, time.Now()); err != nil {
-		return err
-	}
-	return writeSettings(l, t.settings)
+	return store.RestoreBackup(l.raft(), t.node.ID, bytes.NewReader(b.Snapshot))
 }

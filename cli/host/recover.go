@@ -78,7 +78,7 @@ func restoreBackup(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	defer func() { _ = r.Close() }()
-	v, err := server.RestoreFile(ctx, dir, pass, r)
+	v, err := server.Restore(ctx, dir, pass, r)
 	if err != nil {
 		return err
 	}

@@ -85,7 +85,7 @@ func (w *historyWriter) run(ctx context.Context, env []string, input string, arg
 
 func (w *historyWriter) stream(ctx context.Context, env []string, in io.Reader, out io.Writer, args ...string) {
 	if w.err == nil {
-		w.err = w.repos.stream(ctx, env, in, out, args...)
+		w.err = w.repos.Stream(ctx, env, in, out, args...)
 	}
 }
 

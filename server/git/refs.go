@@ -40,14 +40,14 @@ func (r *Repositories) Output(ctx context.Context, repo string, lines []string, 
 		stdin = strings.NewReader(strings.Join(lines, "\n") + "\n")
 	}
 	var stdout strings.Builder
-	if err := r.stream(ctx, []string{"GIT_DIR=" + repo}, stdin, &stdout, args...); err != nil {
+	if err := r.Stream(ctx, []string{"GIT_DIR=" + repo}, stdin, &stdout, args...); err != nil {
 		return "", err
 	}
 	return stdout.String(), nil
 }
 
-// stream runs a git command. Its error has the beginning of git's message.
-func (r *Repositories) stream(ctx context.Context, env []string, stdin io.Reader, stdout io.Writer, args ...string) error {
+// Stream runs a git command. Its error has the beginning of git's message.
+func (r *Repositories) Stream(ctx context.Context, env []string, stdin io.Reader, stdout io.Writer, args ...string) error {
 	var stderr bytes.Buffer
 	cmd := r.Command(ctx, env, args...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, stdout, &stderr

@@ -38,10 +38,20 @@ type PartHead struct {
 }
 
 // PartWriter writes parts.
-type PartWriter struct{ io.Writer }
+type PartWriter struct {
+	io.Writer
+	digests map[string]bool // of the pieces of images that were written
+}
 
-// WritePart adds a part. A nil body is an empty one.
+// NewPartWriter returns a PartWriter that writes to w.
+func NewPartWriter(w io.Writer) PartWriter { return PartWriter{w, map[string]bool{}} }
+
+// WritePart adds a part. A nil body is an empty one. It omits the body of a piece that came with another image.
 func (p PartWriter) WritePart(h PartHead, body func(io.Writer) error) error {
+	if h.Kind == PartImage {
+		h.Known = p.digests[h.Content.Digest]
+		p.digests[h.Content.Digest] = true
+	}
 	head, err := cbor.Marshal(h)
 	if err != nil {
 		return fmt.Errorf("write backup: %w", err)
@@ -49,7 +59,7 @@ func (p PartWriter) WritePart(h PartHead, body func(io.Writer) error) error {
 	if err := p.chunk(head); err != nil {
 		return err
 	}
-	if body != nil {
+	if body != nil && !h.Known {
 		if err := body(chunkWriter{p}); err != nil {
 			return err
 		}
@@ -80,9 +90,10 @@ func (c chunkWriter) Write(data []byte) (n int, err error) {
 
 // partReader reads parts.
 type partReader struct {
-	from io.Reader
-	left uint32 // of the chunk that is being read
-	open bool   // the body has not ended yet
+	from    io.Reader
+	left    uint32 // of the chunk that is being read
+	open    bool   // the body has not ended yet
+	failure error  // of the last Read that has failed
 }
 
 // next skips the rest of the current part and returns the next head. Read then returns its body.
@@ -110,6 +121,7 @@ func (p *partReader) Read(b []byte) (int, error) {
 	if p.open && p.left == 0 {
 		size, err := p.length(maxChunk)
 		if err != nil {
+			p.failure = err
 			return 0, err
 		}
 		p.left, p.open = size, size > 0
@@ -120,7 +132,8 @@ func (p *partReader) Read(b []byte) (int, error) {
 	n, err := p.from.Read(b[:min(len(b), int(p.left))])
 	p.left -= uint32(n)
 	if err != nil && (n == 0 || !errors.Is(err, io.EOF)) {
-		return n, tooShort(err)
+		p.failure = tooShort(err)
+		return n, p.failure
 	}
 	return n, nil
 }

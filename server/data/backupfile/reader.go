@@ -2,6 +2,7 @@ package backupfile
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -36,12 +37,16 @@ func Verify(passphrase cluster.Redacted, r io.Reader) (*Verified, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, err := b.Each(func(PartHead, io.Reader) error { return nil })
-	return v, Explain(err)
+	return b.Verify()
 }
 
-// Explain adds a hint to the error of a truncated backup.
-func Explain(err error) error {
+// Verify reads the rest of b, and returns its summary or its fault.
+func (b *Reader) Verify() (*Verified, error) {
+	return b.Each(func(PartHead, io.Reader) error { return nil })
+}
+
+// explain adds a hint to the error of a truncated backup.
+func explain(err error) error {
 	if !errors.Is(err, io.ErrUnexpectedEOF) {
 		return err
 	}
@@ -65,27 +70,46 @@ func Open(passphrase cluster.Redacted, r io.Reader) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &Reader{Rest: plain}
-	if b.Head, err = ReadHead(plain); err != nil {
+	head, err := ReadHead(plain)
+	if err != nil {
 		return nil, err
 	}
 	state := plain
-	if b.Format == FullFormat {
-		b.parts = &partReader{from: plain}
-		h, err := b.parts.next()
+	if head.Format == FullFormat {
+		parts := &partReader{from: plain}
+		h, err := parts.next()
 		if err != nil {
-			return nil, Explain(err)
+			return nil, explain(err)
 		}
 		if h.Kind != PartState {
 			return nil, Damaged("it does not start with the cluster state")
 		}
-		state = b.parts
+		state = parts
 	}
-	if b.Snapshot, err = io.ReadAll(state); err != nil {
-		return nil, Explain(fmt.Errorf("read backup: %w", err))
+	snapshot, err := io.ReadAll(state)
+	if err != nil {
+		return nil, explain(fmt.Errorf("read backup: %w", err))
 	}
-	if b.header, b.State, err = codec.ReadBackup(bytes.NewReader(b.Snapshot)); err != nil {
+	return readerOf(head, snapshot, plain)
+}
+
+// NewReader returns the backup that consists of head, st and the plaintext rest. It has the checks of Open.
+func NewReader(head Head, st *cluster.State, rest io.Reader) (*Reader, error) {
+	var snapshot bytes.Buffer
+	if err := codec.WriteBackup(&snapshot, st); err != nil {
 		return nil, err
+	}
+	return readerOf(head, snapshot.Bytes(), rest)
+}
+
+func readerOf(head Head, snapshot []byte, rest io.Reader) (*Reader, error) {
+	header, st, err := codec.ReadBackup(bytes.NewReader(snapshot))
+	if err != nil {
+		return nil, err
+	}
+	b := &Reader{Head: head, header: header, State: st, Snapshot: snapshot, Rest: rest}
+	if head.Format == FullFormat {
+		b.parts = &partReader{from: rest}
 	}
 	return b, b.checkKey()
 }
@@ -114,7 +138,7 @@ func (b *Reader) Each(take func(PartHead, io.Reader) error) (*Verified, error) {
 	for b.parts != nil {
 		h, err := b.parts.next()
 		if err != nil {
-			return nil, fmt.Errorf("read backup: %w", err)
+			return nil, explain(fmt.Errorf("read backup: %w", err))
 		}
 		if h.Kind == PartEnd {
 			break
@@ -129,7 +153,7 @@ func (b *Reader) Each(take func(PartHead, io.Reader) error) (*Verified, error) {
 			v.ImageBytes += h.Size
 		}
 		if err := take(h, b.parts); err != nil {
-			return nil, err
+			return nil, explain(cmp.Or(b.parts.failure, err)) // git would only report the early end of its input
 		}
 	}
 	if b.parts != nil {

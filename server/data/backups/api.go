@@ -155,7 +155,8 @@ func (m *Manager) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, er
 
 func (m *Manager) SetBackupStorage(ctx context.Context, in api.BackupStorage) error {
 	if settings := m.Store.State().BackupSettings(); settings != nil && settings.Test {
-		return RestoreTestError()
+		return cluster.Conflict("bucket", "this cluster is a restore test, and writes to no bucket").
+			WithHint("to use it in production, restore again without --test")
 	}
 	set := command.SetBucket{By: m.By(ctx), Bucket: in.Bucket}
 	if in.Bucket != nil {

@@ -175,12 +175,6 @@ func (m *Manager) others(of cluster.ArchiveID) map[string]archive.Location {
 	return places
 }
 
-// RestoreTestError explains why a restore test makes no off-site backups.
-func RestoreTestError() error {
-	return cluster.Conflict("bucket", "this cluster is a restore test, and writes to no bucket").
-		WithHint("to use it in production, restore again without --test")
-}
-
 // readings returns the metrics of all archives.
 func (m *Manager) readings() (all []metric.SampleSet) {
 	if state := m.StateBackup(); state != nil {

@@ -47,7 +47,7 @@ func (m *Manager) awaitStateWith(ctx context.Context, r *control.Report, id clus
 	for passes := 0; err != nil && passes < 2; passes++ { // the first may have begun earlier
 		last := m.state.Load()
 		wait.Notify(m.stateWanted)
-		for m.state.Load() == last || m.StateBackup() == nil && m.writesBucket() {
+		for m.state.Load() == last || m.StateBackup() == nil && WritesBucket(m.Store.State().BackupSettings()) {
 			if err := wait.Sleep(ctx, 100*time.Millisecond); err != nil {
 				return err
 			}
@@ -63,15 +63,15 @@ func (m *Manager) awaitStateWith(ctx context.Context, r *control.Report, id clus
 		WithFix("check the bucket", "paas backup storage show")
 }
 
-func (m *Manager) writesBucket() bool {
-	settings := m.Store.State().BackupSettings()
+// WritesBucket reports whether a cluster with these settings, which may be nil, writes backups to a bucket.
+func WritesBucket(settings *cluster.BackupSettings) bool {
 	return settings != nil && settings.Bucket != nil && !settings.Test
 }
 
 // checkStateWith reads this cluster's newest backup of the state. It succeeds for a cluster that writes to no bucket.
 func (m *Manager) checkStateWith(ctx context.Context, id cluster.ArchiveID) error {
 	settings := m.Store.State().BackupSettings()
-	if settings.Bucket == nil || settings.Test {
+	if !WritesBucket(settings) {
 		return nil
 	}
 	key, err := m.Key(ctx)

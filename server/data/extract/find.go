@@ -83,23 +83,7 @@ func Find(ctx context.Context, q Request) (*Backup, error) {
 
 // readState returns the state of a backup, with the archives that its cluster began later, and its buckets.
 func readState(ctx context.Context, q Request) (*cluster.State, *Buckets, error) {
-	repository := statebackup.Repository{Storage: q.Bucket, Key: q.Key}
-	all, err := repository.Require(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	chosen, err := statebackup.Choose(all, q.State)
-	if err != nil {
-		return nil, nil, err
-	}
-	contents, err := repository.Open(ctx, chosen)
-	if err != nil {
-		return nil, nil, err
-	}
-	head, st, err := contents.Decode()
-	if err == nil && q.State == "" {
-		err = repository.CheckOriginalStopped(ctx, st, chosen, all)
-	}
+	found, err := statebackup.Repository{Storage: q.Bucket, Key: q.Key}.Find(ctx, q.State)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -107,8 +91,8 @@ func readState(ctx context.Context, q Request) (*cluster.State, *Buckets, error)
 	if err != nil {
 		return nil, nil, err
 	}
-	st, _ = lineage.Follow(st, described)
-	buckets, err := OpenBuckets(q.Bucket, q.Key, st.BackupSettings(), head.SealKey)
+	st, _ := lineage.Follow(found.State, described)
+	buckets, err := OpenBuckets(q.Bucket, q.Key, st.BackupSettings(), found.Head.SealKey)
 	return st, buckets, err
 }
 

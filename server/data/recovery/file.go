@@ -1,20 +1,14 @@
 package recovery
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"strings"
 
 	"paas/api"
-	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
-	"paas/server/control"
 	"paas/server/data/backupfile"
-	"paas/server/git"
 	"paas/store/codec"
 	"paas/store/command"
 )
@@ -74,19 +68,34 @@ func (m *Manager) writeFull(ctx context.Context, w io.Writer, st *cluster.State,
 		return err
 	}
 	return m.writeBackup(w, backupfile.FullFormat, passphrase, func(w io.Writer) error {
-		return m.write(ctx, backupfile.PartWriter{Writer: w}, st, images)
+		out := backupfile.NewPartWriter(w)
+		err := out.WritePart(backupfile.PartHead{Kind: backupfile.PartState}, func(w io.Writer) error { return codec.WriteBackup(w, st) })
+		if err != nil {
+			return err
+		}
+		for _, app := range backupfile.Required(st).Repositories {
+			if err := m.packRepository(ctx, st, app, out.WritePart); err != nil {
+				return err
+			}
+		}
+		for _, image := range images {
+			if err := m.packImage(ctx, image, out.WritePart); err != nil {
+				return err
+			}
+		}
+		return out.WritePart(backupfile.PartHead{Kind: backupfile.PartEnd}, nil)
 	})
 }
 
 // gather brings what this server lacks from the others, while there still is a way to say why it
 // cannot. It returns the state to back up and the images of it that there are.
 func (m *Manager) gather(ctx context.Context, st *cluster.State) (*cluster.State, []cluster.Image, error) {
+	failed := cluster.Errorf(cluster.KindUnavailable, "backup", "the backup failed").
+		WithFixes(cluster.NewFix("check that all servers are up", "paas nodes"),
+			cluster.Fix{Text: "or omit --with-images to skip images and repositories"})
 	for app := range st.RepositoryOwners() {
 		if err := m.config.Git.Sync(ctx, app.Name); err != nil {
-			return nil, nil, cluster.Errorf(cluster.KindUnavailable, "backup", "the backup failed").
-				Because("the git repository of %s cannot be fetched completely: %v", app.Name, err).
-				WithFixes(cluster.NewFix("check that all servers are up", "paas nodes"),
-					cluster.Fix{Text: "or omit --with-images to skip images and repositories"}).Wrap(err)
+			return nil, nil, failed.Because("the git repository of %s cannot be fetched completely: %v", app.Name, err).Wrap(err)
 		}
 	}
 	st = m.Store.State() // what no server has any more is not in it
@@ -98,63 +107,9 @@ func (m *Manager) gather(ctx context.Context, st *cluster.State) (*cluster.State
 			continue
 		}
 		if err != nil {
-			return nil, nil, cluster.Errorf(cluster.KindUnavailable, "backup", "the backup failed").
-				Because("the image %s cannot be fetched: %v", image.Repository, err).
-				WithFixes(cluster.NewFix("check that all servers are up", "paas nodes"),
-					cluster.Fix{Text: "or omit --with-images to skip images and repositories"}).Wrap(err)
+			return nil, nil, failed.Because("the image %s cannot be fetched: %v", image.Repository, err).Wrap(err)
 		}
 		there = append(there, image)
 	}
 	return st, there, nil
-}
-
-// write streams all parts.
-func (m *Manager) write(ctx context.Context, out backupfile.PartWriter, st *cluster.State, images []cluster.Image) error {
-	if err := out.WritePart(backupfile.PartHead{Kind: backupfile.PartState}, func(w io.Writer) error { return codec.WriteBackup(w, st) }); err != nil {
-		return err
-	}
-	for _, app := range backupfile.Required(st).Repositories {
-		if err := m.packRepository(ctx, st, app, out.WritePart); err != nil {
-			return fmt.Errorf("back up the repository of %s: %w", app.Name, err)
-		}
-	}
-	known := map[string]bool{}
-	for _, image := range images {
-		err := m.config.Images.Read(ctx, image, func(p registry.Piece) error {
-			h := backupfile.PartHead{Kind: backupfile.PartImage, Content: p.Content, Size: p.Size, Known: known[p.Digest]}
-			if h.Known {
-				return out.WritePart(h, nil)
-			}
-			known[p.Digest] = true
-			return out.WritePart(h, func(w io.Writer) error { _, err := io.Copy(w, p.Body); return err })
-		})
-		if err != nil {
-			return fmt.Errorf("back up image %s: %w", image.Repository, err)
-		}
-	}
-	return out.WritePart(backupfile.PartHead{Kind: backupfile.PartEnd}, nil)
-}
-
-// packRepository gives add the part with all that an app's branches and tags lead to.
-func (m *Manager) packRepository(ctx context.Context, st *cluster.State, app *cluster.App,
-	add func(backupfile.PartHead, func(io.Writer) error) error) error {
-	repos, record := m.config.Git.Repositories(), st.Repository(app.Name)
-	repo := repos.Path(app.Key())
-	ends, err := git.Shallow(repo)
-	if err != nil {
-		return err
-	}
-	var tips []string
-	for _, ref := range record.Refs {
-		tips = append(tips, ref.Hash)
-	}
-	return add(backupfile.PartHead{Kind: backupfile.PartGit, App: app.Name, Shallow: ends}, func(w io.Writer) error {
-		cmd := repos.Command(ctx, []string{"GIT_DIR=" + repo}, "pack-objects", "--revs", "--stdout", "--delta-base-offset", "-q")
-		var stderr bytes.Buffer
-		cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(strings.Join(tips, "\n")+"\n"), w, &stderr
-		if err := git.Run(ctx, cmd); err != nil {
-			return errors.Join(fmt.Errorf("git pack-objects: %w: %.300s", err, control.PlainLine(stderr.String())), context.Cause(ctx))
-		}
-		return nil
-	})
 }

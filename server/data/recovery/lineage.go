@@ -42,26 +42,26 @@ func pruneDescriptions(ctx context.Context, st *cluster.State, bucket *archive.B
 // withLatestArchives returns the state of a backup with the archives that its cluster began afterwards. The warnings name the
 // newer data that a recovery from it does not get.
 func withLatestArchives(
-	ctx context.Context, st *cluster.State, bucket *archive.Bucket, key cluster.Redacted, all []statebackup.Backup,
+	ctx context.Context, stored statebackup.Found, bucket *archive.Bucket, key cluster.Redacted,
 ) (_ *cluster.State, warnings []string, err error) {
 	described, damaged, err := bucket.Descriptions(ctx, key)
 	if err != nil {
 		return nil, nil, err
 	}
 	for _, id := range damaged {
-		if st.Archive(id) == nil {
+		if stored.State.Archive(id) == nil {
 			warnings = append(warnings, fmt.Sprintf("directory %s in the bucket has an unreadable description, and may have newer data", id))
 		}
 	}
-	followed, elsewhere := lineage.Follow(st, described)
-	followed, refilled := lineage.FollowVolumes(st, followed, described, time.Now().UTC())
+	followed, elsewhere := lineage.Follow(stored.State, described)
+	followed, refilled := lineage.FollowVolumes(stored.State, followed, described, time.Now().UTC())
 	for _, v := range refilled {
 		warnings = append(warnings, fmt.Sprintf("volume %s of %s was replaced after this backup of the state, and gets its data from "+
 			"the bucket; to use the data on a surviving node, restore the latest state instead", v.Name, v.App))
 	}
 	for _, d := range elsewhere {
 		text := fmt.Sprintf("the cluster restored at %s has other data for volume %s of %s", format.Second(d.Cluster), d.Volume, d.App)
-		for _, b := range slices.Backward(all) {
+		for _, b := range slices.Backward(stored.All) {
 			if b.RestoredAt.Equal(d.Cluster) {
 				text += "; to get that instead, restore with --backup " + b.ID
 				break

@@ -13,55 +13,15 @@ import (
 	"paas/identity"
 	"paas/server/auth"
 	"paas/server/data/backupfile"
-	"paas/server/data/nodeio"
-	"paas/store/codec"
 )
 
-// FromFile passes a backup file to restore, with a state that is marked as restored.
-func FromFile(ctx context.Context, passphrase cluster.Redacted, r io.Reader, restore backupTaker) (*backupfile.Verified, error) {
+// OpenFile is backupfile.Open with a state that is marked as restored.
+func OpenFile(passphrase cluster.Redacted, r io.Reader) (*backupfile.Reader, error) {
 	b, err := backupfile.Open(passphrase, r)
 	if err != nil {
 		return nil, err
 	}
-	return asBackupFile(ctx, b.Head, asRestored(b.State, time.Now().UTC()), func(_ context.Context, w io.Writer) error {
-		_, err := io.Copy(w, b.Rest)
-		return backupfile.Explain(err)
-	}, restore)
-}
-
-// backupTaker reads a backup file.
-type backupTaker func(passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error)
-
-// asBackupFile streams a backup file to take. rest writes the parts that follow the state.
-func asBackupFile(
-	ctx context.Context, h backupfile.Head, st *cluster.State, rest func(context.Context, io.Writer) error, take backupTaker,
-) (v *backupfile.Verified, err error) {
-	passphrase := identity.NewSecret()
-	state := func(w io.Writer) error { return codec.WriteBackup(w, st) }
-	err = nodeio.Piped(ctx, func(ctx context.Context, w io.Writer) error {
-		enc, err := identity.EncryptBackup(w, passphrase)
-		if err == nil {
-			err = backupfile.WriteHead(enc, h)
-		}
-		switch {
-		case err != nil:
-		case h.Format == backupfile.FullFormat:
-			err = backupfile.PartWriter{Writer: enc}.WritePart(backupfile.PartHead{Kind: backupfile.PartState}, state)
-		default:
-			err = state(enc)
-		}
-		if err == nil {
-			err = rest(ctx, enc)
-		}
-		if err != nil {
-			return err
-		}
-		return enc.Close()
-	}, func(r io.Reader) (err error) {
-		v, err = take(passphrase, r)
-		return err
-	})
-	return v, err
+	return backupfile.NewReader(b.Head, asRestored(b.State, time.Now().UTC()), b.Rest)
 }
 
 // asRestored marks a state as restored at now.

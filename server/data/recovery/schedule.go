@@ -11,10 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fxamacker/cbor/v2"
-
 	"paas/api"
-	"paas/builder/registry"
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/internal/wait"
@@ -61,7 +58,7 @@ func (m *Manager) runSchedule(ctx context.Context) error {
 		}
 		var made bool
 		var err error
-		if p.settings != nil && p.settings.Bucket != nil && !p.settings.Test {
+		if backups.WritesBucket(p.settings) {
 			made, err = m.saveIfDue(ctx, &p)
 			m.report(ctx, &p, err)
 		}
@@ -87,11 +84,10 @@ func (m *Manager) runSchedule(ctx context.Context) error {
 // pause runs sleep, and ends it early if a user waits for a backup.
 func (m *Manager) pause(ctx context.Context, p *stateProgress, sleep func(context.Context)) {
 	ctx, cancel := context.WithCancel(ctx)
-	wanted := make(chan bool)
+	wanted := make(chan bool, 1)
 	go func() {
-		woken := wait.For(ctx, m.config.Backups.StateWanted())
+		wanted <- wait.For(ctx, m.config.Backups.StateWanted())
 		cancel()
-		wanted <- woken
 	}()
 	sleep(ctx)
 	cancel()
@@ -186,9 +182,7 @@ func (m *Manager) save(ctx context.Context, repository statebackup.Repository, p
 		return err
 	}
 	by, mark := control.Platform(), fingerprint(st)
-	repositoriesErr := m.addRepositories(ctx, w, st)
-	imagesErr := m.addImages(ctx, w, st)
-	if lacks = cmp.Or(repositoriesErr, imagesErr, lacks); lacks != nil {
+	if lacks = cmp.Or(m.addParts(ctx, w, st), lacks); lacks != nil {
 		if mark = partialBackup + mark; mark == p.newest.Fingerprint && time.Since(p.newest.At).Abs() < statebackup.Every {
 			return lacks
 		}
@@ -213,45 +207,31 @@ func (m *Manager) save(ctx context.Context, repository statebackup.Repository, p
 	return nil
 }
 
-func addPart(ctx context.Context, w *statebackup.Writer, h backupfile.PartHead, key string, body func(io.Writer) error) error {
-	head, err := cbor.Marshal(h)
-	if err != nil {
-		return err
+// addParts adds all repositories and images that it can, and returns the first failure.
+func (m *Manager) addParts(ctx context.Context, w *statebackup.Writer, st *cluster.State) (first error) {
+	add := func(h backupfile.PartHead, body func(io.Writer) error) error {
+		return w.Add(ctx, h, partKey(st, h), body)
 	}
-	return w.Add(ctx, head, key, body)
-}
-
-// addRepositories adds all repositories that it can, and returns the first failure.
-func (m *Manager) addRepositories(ctx context.Context, w *statebackup.Writer, st *cluster.State) (first error) {
-	for _, app := range backupfile.Required(st).Repositories {
-		err := m.packRepository(ctx, st, app, func(h backupfile.PartHead, body func(io.Writer) error) error {
-			key := []string{backupfile.PartGit, string(app.Key()), strings.Join(h.Shallow, ",")}
-			for _, ref := range st.Repository(app.Name).Refs {
-				key = append(key, ref.Hash)
-			}
-			return addPart(ctx, w, h, strings.Join(key, " "), body)
-		})
-		if err != nil && first == nil {
-			first = fmt.Errorf("back up the repository of %s: %w", app.Name, err)
+	required := backupfile.Required(st)
+	for _, app := range required.Repositories {
+		err := m.packRepository(ctx, st, app, add)
+		first = cmp.Or(first, err)
+	}
+	for _, image := range required.Images {
+		if err := m.packImage(ctx, image, add); cluster.KindOf(err) != cluster.KindNotFound { // such an image cannot run, either
+			first = cmp.Or(first, err)
 		}
 	}
 	return first
 }
 
-// addImages adds all images that it can, and returns the first failure. An image that no server has cannot run, either.
-func (m *Manager) addImages(ctx context.Context, w *statebackup.Writer, st *cluster.State) (first error) {
-	for _, image := range backupfile.Required(st).Images {
-		err := m.config.Images.Read(ctx, image, func(p registry.Piece) error {
-			return addPart(ctx, w, backupfile.PartHead{Kind: backupfile.PartImage, Content: p.Content, Size: p.Size}, p.Digest, func(to io.Writer) error {
-				_, err := io.Copy(to, p.Body)
-				return err
-			})
-		})
-		if err != nil && cluster.KindOf(err) != cluster.KindNotFound && first == nil {
-			first = fmt.Errorf("back up image %s: %w", image.Repository, err)
-		}
+// partKey identifies the content of a part. A new form would upload all parts again.
+func partKey(st *cluster.State, h backupfile.PartHead) string {
+	if h.Kind == backupfile.PartImage {
+		return h.Content.Digest
 	}
-	return first
+	owner, _ := st.RepositoryOwner(h.App) // the part was made from it
+	return strings.Join(append([]string{h.Kind, string(owner.Key()), strings.Join(h.Shallow, ",")}, tipsOf(st, h.App)...), " ")
 }
 
 // fingerprint changes when the state changes in a way that matters for a restore. A change that it misses delays a backup

@@ -94,22 +94,22 @@ func (v RestoredVolume) backupCommand() string {
 	return fmt.Sprintf("paas volumes backup %s -a %s", v.Name, v.App)
 }
 
-func (v RestoredVolume) checkPacks(ctx context.Context) error {
+// check tests the newest backup of a volume that has one.
+func (s BucketSource) check(ctx context.Context, v RestoredVolume) error {
+	if s.ReadData {
+		return v.source.Read(ctx, v.pieces, io.Discard)
+	}
 	return v.source.CheckPacks(ctx, v.pieces[0])
 }
 
-func (v RestoredVolume) readData(ctx context.Context) error {
-	return v.source.Read(ctx, v.pieces, io.Discard)
-}
-
-// verifyVolumes returns an error that names all volumes whose newest backup fails check because it is damaged.
-func verifyVolumes(ctx context.Context, volumes []RestoredVolume, check func(RestoredVolume, context.Context) error) error {
+// verifyVolumes returns an error that names all volumes whose newest backup is damaged.
+func (s BucketSource) verifyVolumes(ctx context.Context, volumes []RestoredVolume) error {
 	var faults, commands []string
 	for _, v := range volumes {
 		if len(v.pieces) == 0 {
 			continue
 		}
-		if err := check(v, ctx); errors.Is(err, archive.ErrNoIntactCopy) || errors.Is(err, chunk.ErrUndecodable) {
+		if err := s.check(ctx, v); errors.Is(err, archive.ErrNoIntactCopy) || errors.Is(err, chunk.ErrUndecodable) {
 			faults = append(faults, fmt.Sprintf("volume %s of %s: %v", v.Name, v.App, err))
 			commands = append(commands, "let the cluster find the damage: "+v.backupCommand()+" --verify",
 				"then store that part again: "+v.backupCommand())

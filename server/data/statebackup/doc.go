@@ -1,4 +1,4 @@
-// Package statebackup stores scheduled backups of the cluster state in a bucket. Their content is opaque to it.
+// Package statebackup stores scheduled backups of the cluster state in a bucket. Package recovery makes and restores them.
 //
 // A backup is one file with the state and a list of large parts. Each part is a file of its own, which later backups
 // share. All files are encrypted with the cluster's backup key, and are in the folder cluster-KEY-GENERATION. KEY is a

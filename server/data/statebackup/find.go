@@ -9,6 +9,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/server/data/archive"
+	"paas/server/data/backupfile"
 )
 
 // Require is like List, but it returns at least one backup, or an error for users.
@@ -27,6 +28,33 @@ func (r Repository) Require(ctx context.Context) ([]Backup, error) {
 			cluster.NewFix("use the cluster's bucket URL, including its prefix, or restore a file", "paas backup restore FILE --data DIR"))
 }
 
+// Found is the backup that a user has asked for.
+type Found struct {
+	Backup   Backup
+	Contents *Contents
+	Head     backupfile.Head
+	State    *cluster.State
+	// All is the result of Require.
+	All []Backup
+}
+
+// Find reads the state of the backup with an ID, or with "" the newest one; see Choose.
+func (r Repository) Find(ctx context.Context, id string) (f Found, err error) {
+	if f.All, err = r.Require(ctx); err != nil {
+		return f, err
+	}
+	if f.Backup, err = Choose(f.All, id); err != nil {
+		return f, err
+	}
+	if f.Contents, err = r.Open(ctx, f.Backup); err != nil {
+		return f, Unreadable(err)
+	}
+	if f.Head, f.State, err = f.Contents.Decode(); err != nil || id != "" {
+		return f, err
+	}
+	return f, r.checkOriginalStopped(ctx, f.State, f.Backup, f.All)
+}
+
 // Unreadable explains a failed read of the bucket to users. It returns nil for nil.
 func Unreadable(err error) error {
 	if _, ok := errors.AsType[*cluster.Error](err); ok || err == nil {
@@ -37,9 +65,9 @@ func Unreadable(err error) error {
 		WithHint("check the URL, key ID and secret; if a file is corrupt, choose an older backup with --backup ID").Wrap(err)
 }
 
-// CheckOriginalStopped refuses to guess between a restored cluster and an original that kept writing data. st is the state
+// checkOriginalStopped refuses to guess between a restored cluster and an original that kept writing data. st is the state
 // of newest. The original may have made no backup of its own state since, so Choose cannot see that.
-func (r Repository) CheckOriginalStopped(ctx context.Context, st *cluster.State, newest Backup, all []Backup) error {
+func (r Repository) checkOriginalStopped(ctx context.Context, st *cluster.State, newest Backup, all []Backup) error {
 	var until time.Time
 	for x := range st.Archives() {
 		if x.Inherited == nil || x.Inherited.Volume == "" || x.Successor != "" { // the dates before a successor are wrong

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fxamacker/cbor/v2"
+
 	"paas/cluster"
 	"paas/server/data/archive"
 	"paas/server/data/backupfile"
@@ -166,12 +168,17 @@ func (c *Contents) Decode() (backupfile.Head, *cluster.State, error) {
 	return head, st, err
 }
 
-// Parts calls take for each part, in the order in which they were added. body writes the part's content.
-func (c *Contents) Parts(ctx context.Context, take func(head []byte, body func(io.Writer) error) error) error {
+// WriteParts writes the parts in the order in which they were added, as they follow the state in a backup file.
+func (c *Contents) WriteParts(ctx context.Context, w io.Writer) error {
+	out := backupfile.NewPartWriter(w)
 	for _, p := range c.parts {
-		if err := take(p.Head, func(w io.Writer) error { return c.vault.Read(ctx, p.Piece, w) }); err != nil {
+		var h backupfile.PartHead
+		if err := cbor.Unmarshal(p.Head, &h); err != nil {
+			return backupfile.Damaged("part of it cannot be read").Wrap(err)
+		}
+		if err := out.WritePart(h, func(w io.Writer) error { return c.vault.Read(ctx, p.Piece, w) }); err != nil {
 			return err
 		}
 	}
-	return nil
+	return out.WritePart(backupfile.PartHead{Kind: backupfile.PartEnd}, nil)
 }

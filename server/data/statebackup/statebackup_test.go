@@ -8,13 +8,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"paas/cluster"
 	"paas/server/data/archive"
+	"paas/server/data/backupfile"
 )
 
 // folder is a Storage on disk.
@@ -42,7 +42,7 @@ func save(t *testing.T, r Repository, restoredAt time.Time, parts ...string) (up
 	t.Helper()
 	w, err := r.Begin(t.Context(), restoredAt, t.TempDir())
 	for _, name := range parts {
-		err = errors.Join(err, w.Add(t.Context(), []byte(name), name, func(to io.Writer) error {
+		err = errors.Join(err, w.Add(t.Context(), backupfile.PartHead{Kind: name}, name, func(to io.Writer) error {
 			uploaded = append(uploaded, name)
 			_, err := io.WriteString(to, "secret "+name)
 			return err
@@ -56,6 +56,25 @@ func save(t *testing.T, r Repository, restoredAt time.Time, parts ...string) (up
 		t.Fatal(err)
 	}
 	return uploaded
+}
+
+// partsNamed returns the parts of save in the format of a backup file.
+func partsNamed(t *testing.T, names ...string) []byte {
+	var file bytes.Buffer
+	out := backupfile.NewPartWriter(&file)
+	for _, name := range names {
+		err := out.WritePart(backupfile.PartHead{Kind: name}, func(to io.Writer) error {
+			_, err := io.WriteString(to, "secret "+name)
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := out.WritePart(backupfile.PartHead{Kind: backupfile.PartEnd}, nil); err != nil {
+		t.Fatal(err)
+	}
+	return file.Bytes()
 }
 
 func TestPartsAreUploadedOnceAndStayAsLongAsABackupNeedsThem(t *testing.T) {
@@ -82,15 +101,16 @@ func TestPartsAreUploadedOnceAndStayAsLongAsABackupNeedsThem(t *testing.T) {
 			if err != nil || string(c.State) != "secret\nstate" {
 				t.Fatalf("backup %s: %v", b.ID, err)
 			}
-			err = c.Parts(t.Context(), func(head []byte, body func(io.Writer) error) error {
-				var got strings.Builder
-				if err := body(&got); err != nil || got.String() == "secret "+string(head) {
-					return err
-				}
-				return errors.New("got " + got.String())
-			})
-			if err != nil {
+			var got bytes.Buffer
+			if err := c.WriteParts(t.Context(), &got); err != nil {
 				t.Errorf("backup %s: %v", b.ID, err)
+			}
+			want := []string{"base", "new"}
+			if b.RestoredAt.IsZero() {
+				want = []string{"original"}
+			}
+			if !bytes.Equal(got.Bytes(), partsNamed(t, want...)) {
+				t.Errorf("backup %s has the parts %q, want %v", b.ID, &got, want)
 			}
 		}
 		files, _ := filepath.Glob(dir + "/*/*")

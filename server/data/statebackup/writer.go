@@ -7,7 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fxamacker/cbor/v2"
+
 	"paas/server/data/archive"
+	"paas/server/data/backupfile"
 )
 
 // Writer makes one backup. It is not safe for concurrent use.
@@ -41,7 +44,11 @@ func (r Repository) Begin(ctx context.Context, restoredAt time.Time, temp string
 }
 
 // Add adds a part. key identifies its content: fill is called only if the bucket does not have that yet.
-func (w *Writer) Add(ctx context.Context, head []byte, key string, fill func(io.Writer) error) (err error) {
+func (w *Writer) Add(ctx context.Context, h backupfile.PartHead, key string, fill func(io.Writer) error) error {
+	head, err := cbor.Marshal(h)
+	if err != nil {
+		return err
+	}
 	name := partPrefix + w.repository.hide("part "+key)
 	p, ok := w.stored[name]
 	if !ok {
