@@ -10,6 +10,7 @@
 //   - datarollback rolls an app back together with its data.
 //   - pairs runs the failover of a database, and writecheck tests whether it commits writes.
 //   - nodeio runs scripts and reads volumes on nodes.
+//   - datatest is a cluster with fake nodes, for the tests of volumes and databases.
 //   - archive is the format and the storage of backups, and offsite turns backups on once there is a bucket.
 //
 // For the loss of a whole cluster:

@@ -26,7 +26,7 @@ import (
 
 // Config configures a Manager.
 type Config struct {
-	Sessions *mesh.SessionServer
+	Sessions nodeio.Sessions
 	Peers    *control.Peering
 	OneOffs  *fleet.OneOffs
 	Reports  *fleet.VolumeReports

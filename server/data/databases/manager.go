@@ -4,7 +4,6 @@ import (
 	"sync"
 
 	"paas/api"
-	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
 	"paas/scheduler"
@@ -20,7 +19,7 @@ import (
 // Config configures a Manager.
 type Config struct {
 	Deployer *deploy.Deployer
-	Sessions *mesh.SessionServer
+	Sessions nodeio.Sessions
 	Backups  *backups.Manager
 	Volumes  *volumes.Manager
 	Spaces   scheduler.Spaces

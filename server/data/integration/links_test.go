@@ -2,7 +2,6 @@ package integration
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 
 	"paas/api"
@@ -29,24 +28,6 @@ func TestALinkTakesTheRoleOnBothApps(t *testing.T) {
 		for _, want := range []cluster.ReleaseVersion{2, 0} { // repeating the link creates no release
 			if res, err := h.Client.Link(t.Context(), "blog", api.CreateLink{To: "shop"}); err != nil || res.Release != want {
 				t.Fatalf("got %+v, %v; want release %d", res, err, want)
-			}
-		}
-	})
-}
-
-func TestAServiceThatCannotRunLeavesNothing(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		h := servertest.NewHost(t)
-		h.Images.Unpulled = "postgres:18-trixie"
-		for kind, wish := range map[cluster.Kind]api.CreateService{
-			cluster.KindUnplaceable: {Name: "db", Kind: "postgres", Plan: "huge"},
-			cluster.KindBuildFailed: {Name: "db", Kind: "postgres", Version: "18"},
-		} {
-			if _, err := h.Client.CreateService(t.Context(), wish, nil); cluster.KindOf(err) != kind {
-				t.Errorf("%+v: %v", wish, err)
-			}
-			if st := h.Server.Store.State(); len(slices.Collect(st.Apps()))+len(slices.Collect(st.Volumes())) > 0 {
-				t.Errorf("%+v left an app or a volume", wish)
 			}
 		}
 	})

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"paas/api"
-	"paas/api/mesh"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/servertest"
@@ -75,14 +74,6 @@ func changeLeader(p *servertest.PendingCopy) {
 	}
 }
 
-func wantError(p *servertest.PendingCopy, text string) {
-	p.Host.T.Helper()
-	p.Host.Await("the request ends", func() bool { return len(p.Result) > 0 })
-	if err := <-p.Result; err == nil || !strings.Contains(err.Error(), text) {
-		p.Host.T.Errorf("the request ended with %v, want %q", err, text)
-	}
-}
-
 // awaitEnd waits for the event that ends the copy, and until the node has removed the partial data.
 func awaitEnd(p *servertest.PendingCopy, event string) {
 	p.Host.T.Helper()
@@ -144,23 +135,6 @@ func TestANewLeaderFinishesARestoreInPlace(t *testing.T) {
 	})
 }
 
-func TestANewCopyIsNotMissingFromAnOlderReport(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		h, source, other := servertest.WithTwoNodes(t, "web: ok\n")
-		h.Agent.Disk.Write(source.ID, "all files")
-		node := other.Agent.Node.ID
-		clone := api.CopyVolume{Action: api.CopyClone, Name: "copy", Node: string(node)}
-		if _, err := h.Client.CopyVolume(t.Context(), "blog", "data", clone, nil); err != nil {
-			t.Fatal(err)
-		}
-		st := h.Server.Store.State()
-		h.Server.Components().Fleet.NodeAlive(node, mesh.Heartbeat{Volumes: &mesh.VolumeReport{}})
-		if v, err := st.Volume("blog", "copy"); err != nil || h.Server.Components().Fleet.Volumes().Missing(st, v) {
-			t.Errorf("the copy counts as missing; %v", err)
-		}
-	})
-}
-
 func TestANewLeaderFinishesTheRestoreOfAService(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
 		p := startServiceRestore(t)
@@ -192,24 +166,6 @@ func TestANewLeaderStartsARestoredServiceWhoseDataIsComplete(t *testing.T) {
 	})
 }
 
-func TestACopyWithOlderServersIsCompleteOrGone(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		h, source, other := servertest.WithTwoNodes(t, "web: ok\n")
-		h.Agent.Disk.Write(source.ID, "all files")
-		a := h.Server.Components().Volumes
-		clone := command.BeginCopy{App: "blog", Name: "copy", Node: other.Agent.Node.ID,
-			Copy: cluster.VolumeCopy{Kind: cluster.CopyClone, From: "data", Source: source.ID}}
-		for _, full := range []bool{true, false} {
-			other.Agent.Disk.With(func() { other.Agent.Disk.Full = full })
-			_, err := a.CopyInRequest(t.Context(), control.NewReport(nil), clone, nil)
-			v, gone := h.Server.Store.State().Volume("blog", "copy")
-			if (err != nil) != full || (gone != nil) != full || !full && (!v.Written || other.Agent.Disk.Read(v.ID) != "all files") {
-				t.Errorf("disk full %t: %v, volume %+v", full, err, v)
-			}
-		}
-	})
-}
-
 func TestAnInterruptedClientRollsBackTheRestoreOfAService(t *testing.T) {
 	for _, project := range []cluster.ProjectName{"", "shop"} {
 		servertest.InBubble(t, func(t *testing.T) {
@@ -221,39 +177,13 @@ func TestAnInterruptedClientRollsBackTheRestoreOfAService(t *testing.T) {
 	}
 }
 
-func TestAMoveThatCannotFinishIsRolledBack(t *testing.T) {
-	for why, fault := range map[string]func(*servertest.PendingCopy){
-		"the command was interrupted": func(p *servertest.PendingCopy) { p.Interrupt() },
-		"the destination volume was destroyed": func(p *servertest.PendingCopy) {
-			if err := p.Host.Client.DestroyVolume(p.Host.T.Context(), "blog", "copy", "copy"); err != nil {
-				p.Host.T.Fatal(err)
-			}
-			wantError(p, "another command cancelled it")
-		},
-		"web was started": func(p *servertest.PendingCopy) {
-			p.Host.Propose(command.Stop{By: control.Platform(), App: "blog", Start: true})
-			wantError(p, "web was started")
-		},
-		"is not connected, after waiting": func(p *servertest.PendingCopy) {
-			p.Other.StopAgent()
-			<-time.After(2 * time.Minute)
-			wantError(p, "was rolled back")
-		},
-		"the disk is full": func(p *servertest.PendingCopy) {
-			p.Other.Agent.Disk.With(func() { p.Other.Agent.Disk.Full = true })
-			p.Other.StopAgent()
-			p.Other.StartAgent()
-			p.Host.T.Cleanup(p.Other.StopAgent)
-			wantError(p, "the disk is full")
-		},
-	} {
-		servertest.RunInBubble(t, why, func(t *testing.T) {
-			p := startVolumeCopy(t, api.CopyMove)
-			fault(p)
-			awaitEnd(p, why)
-			p.Host.AwaitVolume("data", "is used again", func(v *api.VolumeInfo) bool { return servertest.InUse(v) && v.ID == p.Source.ID })
-		})
-	}
+func TestAnInterruptedClientRollsBackAMove(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		p := startVolumeCopy(t, api.CopyMove)
+		p.Interrupt()
+		awaitEnd(p, "the command was interrupted")
+		p.Host.AwaitVolume("data", "is used again", func(v *api.VolumeInfo) bool { return servertest.InUse(v) && v.ID == p.Source.ID })
+	})
 }
 
 func TestARestoreAfterALossNamesTheLastBackupBeforeIt(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/data/archive"
 	"paas/server/servertest"
 	"paas/store/command"
 )
@@ -56,34 +57,6 @@ func withOldFiles(t *testing.T) *servertest.Host {
 	return h
 }
 
-func TestAnImportReplacesAVolumeInEveryState(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		h, by := servertest.NewHost(t), command.By{Actor: "ann", At: time.Now()}
-		h.CreateApp("blog")
-		h.Propose(command.CreateVolume{By: by, App: "blog", Name: "data"})
-		h.Propose(command.AttachVolume{By: by, App: "blog", Name: "data", Process: "web", Path: "/data"})
-		mustImport(h, "no release")
-		wantVolumes(h, "data=no release")
-
-		h.MustDeploy("blog", servertest.Procfile("web: ok\n"))
-		mustImport(h, "running")
-		wantVolumes(h, "data=running", "data-old=no release")
-		if v, _ := h.Client.Volume(t.Context(), "blog", "data"); !servertest.InUse(v) || v.Path != "/data" {
-			t.Errorf("the import has returned with %+v", v)
-		}
-		wantEventText(h, "volume data imported; its old data is")
-
-		h.Scale("blog", "web", 0)
-		mustImport(h, "no replicas")
-		if n := h.Agent.Running("blog"); n != 0 {
-			t.Errorf("the import has started %d replicas", n)
-		}
-		h.Propose(command.DetachVolume{By: by, App: "blog", Name: "data"})
-		mustImport(h, "detached")
-		wantVolumes(h, "data=detached", "data-old=no release", "data-old-2=running", "data-old-3=no replicas")
-	})
-}
-
 func TestAFailedImportChangesNothing(t *testing.T) {
 	failures := map[string]func(*servertest.Host, *io.PipeWriter, context.CancelFunc){
 		"the source fails": func(_ *servertest.Host, w *io.PipeWriter, _ context.CancelFunc) {
@@ -119,36 +92,6 @@ func TestAFailedImportChangesNothing(t *testing.T) {
 			wantVolumes(h, "data=new", "data-old=old")
 		})
 	}
-}
-
-func TestAnImportIntoAFullDiskIsRolledBack(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		h := withOldFiles(t)
-		h.Agent.Disk.With(func() { h.Agent.Disk.Full = true })
-		err := h.Client.ImportVolume(t.Context(), "blog", "data", strings.NewReader("new"), nil)
-		if err == nil || !strings.Contains(err.Error(), "the disk is full") {
-			t.Errorf("got %v", err)
-		}
-		wantVolumes(h, "data=old")
-		wantEventText(h, "the import into volume data was rolled back")
-	})
-}
-
-func TestANewLeaderFinishesAnImportThatWasUploaded(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		h, by := withOldFiles(t), command.By{Actor: "ann", At: time.Now()}
-		old, _ := h.Server.Store.State().Volume("blog", "data")
-		h.StopAgent()
-		h.Propose(command.BeginVolume{By: by, App: "blog", Name: "data-old", Node: old.Node})
-		target, _ := h.Server.Store.State().Volume("blog", "data-old")
-		h.Propose(command.BeginCopy{By: by, App: "blog", Name: "data-old", Node: old.Node, Uploaded: target.ID,
-			Copy: cluster.VolumeCopy{ID: "c", Kind: cluster.CopyImport, From: "data", InPlaceOf: old.ID}})
-		h.Agent.Disk.With(func() { h.Agent.Disk.Create("blog", h.Server.Store.State().RefOf(target).Mount) })
-		h.Agent.Disk.Write(target.ID, "new")
-		h.Restart()
-		wantVolumes(h, "data=new", "data-old=old")
-		h.AwaitVolume("data", "is used", servertest.InUse)
-	})
 }
 
 func TestFilesOfAVolumeAreExportedAndRecorded(t *testing.T) {
@@ -191,23 +134,6 @@ func TestAnExportThatBreaksIsAnError(t *testing.T) {
 		defer archive.Close()
 		if got, err := io.ReadAll(archive); err == nil {
 			t.Errorf("the export has ended well with %q", got)
-		}
-	})
-}
-
-func TestTheVolumeOfADatabaseIsNeitherImportedNorExported(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		h := servertest.NewHost(t)
-		h.Agent.Disk.With(func() { h.Agent.Disk.Dump = "rows" })
-		if _, err := h.Client.CreateService(t.Context(), api.CreateService{Kind: "valkey", Name: "db"}, nil); err != nil {
-			t.Fatal(err)
-		}
-		volume := h.Server.Store.State().LookupApp("db").Service.Volume()
-		for _, err := range []error{h.Client.ImportVolume(t.Context(), "db", volume, strings.NewReader("x"), nil),
-			servertest.ErrorOf(h.Client.ExportVolume(t.Context(), "db", volume))} {
-			if e, _ := errors.AsType[*cluster.Error](err); e == nil || !strings.Contains(e.Hint, "paas databases import db FILE") {
-				t.Errorf("got %v", err)
-			}
 		}
 	})
 }

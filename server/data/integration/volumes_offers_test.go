@@ -4,8 +4,6 @@ package integration
 
 import (
 	"fmt"
-	"io"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -33,17 +31,6 @@ func moveToDisk(h *servertest.Host, app cluster.AppName, name cluster.VolumeName
 	h.Must(servertest.ErrorOf(h.Client.CopyVolume(h.T.Context(), app, name, api.CopyVolume{Action: api.CopyMove, Name: "old", Disk: disk}, nil)))
 }
 
-func TestAcceptingALossDoesNotReplaceAnExistingDirectory(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		h := withOffer(servertest.NewHost(t))
-		h.Apply(fileWithDirectory)
-		h.Agent.Disk.With(func() { h.Agent.Disk.Held[0].Content = cluster.ContentLost })
-		servertest.PassTime(5 * time.Second)
-		_, err := h.Client.AcceptVolumeLoss(t.Context(), "shop-web", "music", api.AcceptVolumeLoss{Confirm: "music"})
-		servertest.WantText(t, fmt.Sprint(err), "never replaces")
-	})
-}
-
 func TestAFileStillAppliesAfterItsDirectoryWasMoved(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
 		h := withOffer(servertest.NewHost(t))
@@ -51,27 +38,6 @@ func TestAFileStillAppliesAfterItsDirectoryWasMoved(t *testing.T) {
 		moveToDisk(h, "shop-web", "music", cluster.DefaultDisk)
 		h.WantPlan(fileWithDirectory, "stays on the default disk")
 		h.Apply(fileWithDirectory)
-	})
-}
-
-func TestAnUpgradeSaysThatItLeavesTheOfferedDisk(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		h, output := withOffer(servertest.NewLinkedBlog(t)), ""
-		moveToDisk(h, "db", h.Server.Store.State().LookupApp("db").Service.Volume(), "/mnt/big")
-		h.Must(servertest.ErrorOf(h.Client.UpgradeService(t.Context(), "db", api.UpgradeService{Action: api.UpgradeBegin, Version: "18"},
-			func(p api.Progress) { output += p.Text })))
-		servertest.WantText(t, output, "db-18 is created on the default disk")
-	})
-}
-
-func TestAnOrphanOnAShareIsNotDestroyedUnderItsVolume(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		h, data, other := servertest.WithTwoNodes(t, "web: ok\n")
-		held := slices.Clone(h.Agent.Disk.Heartbeat().Volumes.Held)
-		held[0].DockerName, held[0].Location.Disk = "record", "/mnt/nas"
-		other.Agent.Disk.With(func() { other.Agent.Disk.Held = held })
-		awaitOrphans(h, data.ID)
-		servertest.WantKind(t, h.Client.DestroyOrphanedVolume(t.Context(), data.ID, "", data.ID), cluster.KindConflict, "volume_used")
 	})
 }
 
@@ -99,20 +65,4 @@ func TestAnImageUpdateBacksUpADirectoryThatHasScheduledBackups(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestAnExistingDirectoryIsCheckedAndNeverPassesForEmpty(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		h, ctx := withOffer(servertest.NewHost(t)), t.Context()
-		h.CreateApp("blog")
-		create := func(dir string) error {
-			in := api.CreateVolume{Name: "music", Location: cluster.VolumeLocation{Directory: dir}}
-			return servertest.ErrorOf(h.Client.CreateVolume(ctx, "blog", in))
-		}
-		h.WantError(create("/mnt/big/missing"), cluster.KindConflict, "does not exist")
-		h.Must(create("/mnt/big/music"))
-		h.WantError(h.Client.DownloadVolume(ctx, "blog", "music", io.Discard), cluster.KindConflict, "no replica has mounted")
-		_, err := h.Client.CopyVolume(ctx, "blog", "music", api.CopyVolume{Action: api.CopyMove, Name: "old", Disk: cluster.DefaultDisk}, nil)
-		h.WantError(err, cluster.KindConflict, "no replica has mounted")
-	})
 }

@@ -12,22 +12,6 @@ import (
 	"paas/server/servertest"
 )
 
-func TestAMoveNeedsDiskSpaceForAllItsVolumes(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		p := withTwoVolumes(t)
-		p.write(strings.Repeat("x", 1000))
-		p.proceed()
-		p.Host.LeaveFree(1500)
-		in := api.CopyVolume{Action: api.CopyMove, Name: "old", Node: string(p.Other.Agent.Node.ID)}
-		_, err := p.Host.Client.CopyVolume(t.Context(), "blog", "data", in, nil)
-		if !strings.Contains(fmt.Sprint(err), "of disk space for volumes data and more") {
-			t.Fatal(err)
-		}
-		p.Host.LeaveFree(2100)
-		p.Host.Must(servertest.ErrorOf(p.Host.Client.CopyVolume(t.Context(), "blog", "data", in, nil)))
-	})
-}
-
 func TestAMoveNeedsMemoryForAllItsReplicas(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
 		h, _, other := servertest.WithTwoNodes(t, "web: ok\n")

@@ -4,18 +4,15 @@ package integration
 
 import (
 	"bytes"
-	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"paas/api"
 	"paas/cluster"
-	"paas/cluster/metric"
 	"paas/internal/testutil/heldport"
 	"paas/server"
-	"paas/server/control"
 	"paas/server/servertest"
-	"paas/store/command"
 )
 
 func awaitOrphans(h *servertest.Host, want ...cluster.VolumeID) {
@@ -60,31 +57,6 @@ func TestARestoreReattachesVolumesAndListsOrphans(t *testing.T) {
 	})
 }
 
-func TestOnlyAMissingVolumeIsReplaced(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		h, ctx := servertest.NewHost(t), t.Context()
-		h.CreateApp("blog")
-		h.MustDeploy("blog", servertest.Procfile("web: ok\n"))
-		lost := h.GiveVolume("data")
-		_, err := h.Client.AcceptVolumeLoss(ctx, "blog", "data", api.AcceptVolumeLoss{Confirm: "data"})
-		servertest.WantKind(t, err, cluster.KindConflict, "volume_used")
-
-		h.Agent.Disk.With(func() { h.Agent.Disk.Held[0].Content = cluster.ContentLost })
-		h.AwaitVolume("data", "is missing", func(v *api.VolumeInfo) bool { return v.Missing })
-		want := metric.SampleSet{Labels: []string{"app", "blog", "volume", "data"}}
-		want.Add(metric.VolumeMissing, 1)
-		if got := h.Server.Components().Fleet.Part().Metrics(h.Server.Store.State()); !reflect.DeepEqual(got, []metric.SampleSet{want}) {
-			t.Errorf("readings: %+v", got)
-		}
-		id := cluster.VolumeName(lost.ID)
-		if _, err := h.Client.AcceptVolumeLoss(ctx, "blog", id, api.AcceptVolumeLoss{Confirm: id}); err != nil {
-			t.Fatal(err)
-		}
-		h.AwaitVolume("data", "starts empty", servertest.InUse)
-		awaitOrphans(h, lost.ID)
-	})
-}
-
 func TestAMoveRestartsTheAppOnTheOtherNode(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
 		h, before, other := servertest.WithTwoNodes(t, "web: ok\n")
@@ -99,31 +71,45 @@ func TestAMoveRestartsTheAppOnTheOtherNode(t *testing.T) {
 	})
 }
 
-// The state has no record of a copy that an older server began, or of a recovery from the bucket, which restarts.
-func TestANewLeaderRollsBackAnUnrecordedCopy(t *testing.T) {
-	for phase, process := range map[string]string{"stopping": "web: linger gate\n", "copying": "web: ok\n", "cloning": "web: ok\n"} {
-		servertest.RunInBubble(t, phase, func(t *testing.T) {
-			h, before, other := servertest.WithTwoNodes(t, process)
-			var begin command.Command = command.BeginMove{By: control.Platform(), App: "blog", Name: "data", To: "copy",
-				Node: other.Agent.Node.ID}
-			if phase == "cloning" {
-				begin = command.BeginVolume{By: control.Platform(), App: "blog", Name: "copy", Node: other.Agent.Node.ID}
+func TestAMoveTakesAlongTheVolumesOfGuestsAndWorksForDatabases(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h, _, other := servertest.WithTwoNodes(t, "web: ok\n")
+		h.Apply(`services:
+  web: {image: 'web:1', ports: ['3000'], volumes: ['data:/data', 'own:/own'], mem_limit: 64m}
+  worker: {image: 'worker:1', volumes: ['data:/data', 'more:/more'], mem_limit: 64m}
+volumes: {data: , more: , own: }
+`)
+		for _, disk := range []*servertest.StubDisk{h.Agent.Disk, other.Agent.Disk} {
+			disk.With(func() { disk.Dump = "empty" })
+		}
+		if _, err := h.Client.CreateService(t.Context(), api.CreateService{Kind: "valkey", Name: "db"}, nil); err != nil {
+			t.Fatal(err)
+		}
+		for app, count := range map[cluster.AppName]int{"shop-worker": 3, "db": 1} {
+			st := h.Server.Store.State()
+			sources := st.ColocatedWith(slices.Collect(st.VolumesOf(app))[0])
+			from, to, node := h, other, other.Agent.Node.ID
+			if sources[0].Node == node {
+				from, to, node = other, h, h.Server.Node().ID
 			}
-			h.Server.Components().Volumes.Filling("blog", "copy") // of a request that never ends
-			h.Propose(begin)
-			h.AwaitVolume("data", "is in that phase", func(v *api.VolumeInfo) bool { return (v.UsedBy == "") == (phase == "copying") })
-			other.StopAgent()
-			h.Restart()
-			h.Agent.OpenGate("gate")
-			h.Await("the copy is rolled back", func() bool {
-				st := h.Server.Store.State()
-				app, _ := st.App("blog")
-				_, gone := st.Volume("blog", "copy")
-				return app != nil && gone != nil && !app.Stops("web") && st.Member("blog", "web") != nil
-			})
-			if v := h.AwaitVolume("data", "is used again", servertest.InUse); v.ID != before.ID {
-				t.Errorf("after the rollback: %+v", v)
+			for _, v := range sources {
+				from.Agent.Disk.Write(v.ID, string(v.Name))
 			}
-		})
-	}
+			var last string
+			in := api.CopyVolume{Action: api.CopyMove, Name: "old", Node: string(node)}
+			if _, err := h.Client.CopyVolume(t.Context(), app, sources[0].Name, in, func(p api.Progress) { last = p.Text }); err != nil {
+				t.Fatal(err)
+			}
+			if len(sources) != count || !strings.HasPrefix(last, cluster.VolumeList(cluster.VolumeNames(sources))) {
+				t.Errorf("the move of %d volumes ends with %q", len(sources), last)
+			}
+			for _, source := range sources {
+				h.Await("all users have volume "+string(source.Name), func() bool {
+					st := h.Server.Store.State()
+					v, err := st.Volume(source.App, source.Name)
+					return err == nil && to.Agent.Disk.Read(v.ID) == string(v.Name) && len(st.Holders(v)) == len(source.Attachments())
+				})
+			}
+		}
+	})
 }

@@ -12,10 +12,17 @@ import (
 	"paas/store/command"
 )
 
+// Sessions has the calls of the nodes that are connected. *mesh.SessionServer is one.
+type Sessions interface {
+	// Node returns an error of KindUnavailable if the node is not connected.
+	Node(id cluster.NodeID) (mesh.NodeCalls, error)
+	Volume(ctx context.Context, id cluster.NodeID, in mesh.VolumeRequest, t mesh.Terminal) error
+}
+
 // Client reaches the data on nodes through their agents, which are connected to the leader only. It is safe for concurrent use.
 type Client struct {
 	*control.Plane
-	Sessions *mesh.SessionServer
+	Sessions Sessions
 }
 
 // Connected reports whether the agent of a node has a session with this server.

@@ -35,7 +35,7 @@ func (m *Manager) copyVolume(
 		return m.FollowCopy(ctx, r, begin, func() {})
 	}
 	return m.RunReported(ctx, app, send, "nothing was copied", func(r *control.Report) (string, error) {
-		return m.CopyInRequest(ctx, r, begin, backup)
+		return m.copyInRequest(ctx, r, begin, backup)
 	})
 }
 
@@ -73,8 +73,8 @@ func (m *Manager) planCopy(
 	return begin, backup, m.CheckConnected(st, begin.Node, st.VolumeByID(app, begin.Copy.Source))
 }
 
-// CopyInRequest makes a clone or a restore while older servers cannot store a copy. No other leader continues it.
-func (m *Manager) CopyInRequest(ctx context.Context, r *control.Report, c command.BeginCopy, backup *backups.Restoration) (string, error) {
+// copyInRequest makes a clone or a restore while older servers cannot store a copy. No other leader continues it.
+func (m *Manager) copyInRequest(ctx context.Context, r *control.Report, c command.BeginCopy, backup *backups.Restoration) (string, error) {
 	defer m.Filling(c.App, c.Name)()
 	if _, err := m.Store.Propose(ctx, command.BeginVolume{By: m.By(ctx), App: c.App, Name: c.Name, Node: c.Node}); err != nil {
 		return "", err

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"paas/api"
-	"paas/api/mesh"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/data/adoption"
@@ -16,10 +15,16 @@ import (
 // Config configures a Manager.
 type Config struct {
 	Backups  *backups.Manager
-	Sessions *mesh.SessionServer
+	Sessions Sessions
 	Reports  *fleet.VolumeReports
 	// Spaces returns the file systems of a node.
 	Spaces func(cluster.NodeID) []cluster.Space
+}
+
+// Sessions reaches the volumes on nodes, including those of other clusters.
+type Sessions interface {
+	nodeio.Sessions
+	adoption.Nodes
 }
 
 // Databases does those steps of a restore that concern a database rather than its volume.
@@ -36,6 +41,7 @@ type Databases interface {
 type Manager struct {
 	*control.Plane
 	nodes     nodeio.Client
+	foreign   adoption.Nodes
 	backups   *backups.Manager
 	databases Databases
 	reports   *fleet.VolumeReports
@@ -45,7 +51,7 @@ type Manager struct {
 
 // New returns a Manager. It starts nothing.
 func New(p *control.Plane, c Config) *Manager {
-	return &Manager{Plane: p, nodes: nodeio.Client{Plane: p, Sessions: c.Sessions}, backups: c.Backups,
+	return &Manager{Plane: p, nodes: nodeio.Client{Plane: p, Sessions: c.Sessions}, foreign: c.Sessions, backups: c.Backups,
 		reports: c.Reports, spaces: c.Spaces}
 }
 
@@ -64,7 +70,7 @@ func (m *Manager) Part() control.Part {
 		API: func(all *api.Services) {
 			all.Backups, all.VolumeFiles = backupService{m.backups, m}, volumeFiles{m}
 			all.Volumes = adoption.New(m.Plane, adoption.Config{Volumes: &volumeService{m.Plane, m.reports, m.nodes},
-				Nodes: m.nodes.Sessions, Filled: m.reports.NoteFilled})
+				Nodes: m.foreign, Filled: m.reports.NoteFilled})
 		},
 	}
 }
