@@ -118,8 +118,8 @@ func (m *Manager) keeperFor(ctx context.Context, app cluster.AppName, volume clu
 			WithFix("follow its progress", "paas events -a %s", app)
 	}
 	if action == api.BackUpNow && !v.Written {
-		return nil, cluster.Conflict("data_backup", "the backup was not created").Because("volume %s has no data yet", volume).
-			WithFix("attach it first", "paas volumes attach %s /data", volume)
+		return nil, NoDataYet(v, cluster.Conflict("data_backup", "the backup was not created").
+			WithFix("attach it first", "paas volumes attach %s /data -a %s", volume, app))
 	}
 	if action == api.BackUpOn || action == api.BackUpOff || action == api.BackUpNow && m.Store.State().ArchiveOf(app, volume) == nil {
 		undecided := action == api.BackUpNow && m.Store.State().Supports(cluster.LevelBackupDefaults)
@@ -134,6 +134,16 @@ func (m *Manager) keeperFor(ctx context.Context, app cluster.AppName, volume clu
 			WithFix("create one", "paas volumes backup %s -a %s", volume, app)
 	}
 	return m.keeper(ctx, x.ID)
+}
+
+// NoDataYet completes the refusal of a volume that no replica has mounted. Its hint stays if the volume is not attached.
+func NoDataYet(v *cluster.Volume, refused *cluster.Error) error {
+	refused = refused.Because("volume %s has no data yet", v.Name)
+	if !v.Attached() {
+		return refused
+	}
+	return refused.WithDetails("it gets data when a replica of "+string(v.FirstAttachment().Process)+" starts",
+		"paas status -a %s", v.AppOf(v.FirstAttachment()))
 }
 
 func (m *Manager) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, error) {

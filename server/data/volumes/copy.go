@@ -119,19 +119,10 @@ func copyable(st *cluster.State, name cluster.AppName, volume cluster.VolumeName
 	case !v.Written && v.Location.Directory != "":
 		return nil, notMountedYet(v, "nothing was copied")
 	case !v.Written && in.Action != api.CopyMove:
-		return nil, noDataYet(v)
+		return nil, backups.NoDataYet(v, cluster.Conflict("volume_used", "nothing was copied").
+			WithFix("create an empty volume instead", "paas volumes create NAME -a %s", v.App))
 	}
 	return v, nil
-}
-
-// noDataYet refuses to copy a volume that no replica has mounted.
-func noDataYet(v *cluster.Volume) error {
-	refused := cluster.Conflict("volume_used", "nothing was copied").Because("volume %s has no data yet", v.Name)
-	if v.Attached() {
-		return refused.WithDetails("it gets data when a replica of "+string(v.FirstAttachment().Process)+" starts",
-			"paas status -a %s", v.AppOf(v.FirstAttachment()))
-	}
-	return refused.WithFix("create an empty volume instead", "paas volumes create NAME -a %s", v.App)
 }
 
 // rollBackCopy destroys the target of a copy if that is still incomplete, which also restarts what a move has stopped.

@@ -118,6 +118,23 @@ func TestARefusedCopyChangesNothing(t *testing.T) {
 	})
 }
 
+func TestTheBackupOfAVolumeWithoutDataNamesTheNextStep(t *testing.T) {
+	backingUp := func(w *world) error {
+		return datatest.ErrorOf(w.Services.Backups.BackUp(w.Context(), "shop", "data", api.BackUp{Action: api.BackUpNow}, nil))
+	}
+	detached := func(w *world) {
+		w.Propose(command.CreateApp{By: control.Platform(), Name: "shop"}, command.CreateVolume{By: control.Platform(), App: "shop", Name: "data"})
+	}
+	attached := func(w *world) {
+		detached(w)
+		w.Propose(command.AttachVolume{By: control.Platform(), App: "shop", Name: "data", Process: "web", Path: "/data"})
+	}
+	testRefusals(t, map[string]refusal{
+		"detached": {detached, backingUp, cluster.KindConflict, "paas volumes attach data /data -a shop"},
+		"attached": {attached, backingUp, cluster.KindConflict, "paas status -a shop"},
+	})
+}
+
 func TestACopyThatCannotFinishIsRolledBack(t *testing.T) {
 	for name, c := range map[string]struct {
 		action       string

@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/data/backups"
 	"paas/store/command"
 )
 
@@ -41,12 +42,9 @@ func (m *Manager) planMove(ctx context.Context, st *cluster.State, begin *comman
 
 // nothingToMove refuses the move of a volume that no replica has mounted.
 func nothingToMove(st *cluster.State, v *cluster.Volume, to cluster.NodeID) error {
-	if v.Attached() {
-		return noDataYet(v)
-	}
-	return cluster.Conflict("volume_used", "nothing was moved").Because("volume %s has no data yet", v.Name).WithFixes(
+	return backups.NoDataYet(v, cluster.Conflict("volume_used", "nothing was moved").WithFixes(
 		cluster.NewFix("destroy it", "paas volumes destroy %s -a %s --yes", v.Name, v.App),
-		cluster.NewFix("and create it on that node", "paas volumes create %s --node %s -a %s", v.Name, control.NodeName(st, to), v.App))
+		cluster.NewFix("and create it on that node", "paas volumes create %s --node %s -a %s", v.Name, control.NodeName(st, to), v.App)))
 }
 
 // moveVolumes makes one attempt at a live move.
