@@ -10,7 +10,6 @@ import (
 	"paas/server/control"
 	"paas/server/data/backups"
 	"paas/server/data/databases"
-	"paas/server/data/volumes"
 	"paas/server/deploy"
 	"paas/server/deploy/imageupdates"
 	"paas/server/fleet"
@@ -52,7 +51,6 @@ type Components struct {
 	Deployer  *deploy.Deployer
 	Git       *githost.Host
 	Databases *databases.Manager
-	Volumes   *volumes.Manager
 	Backups   *backups.Manager
 }
 
@@ -60,5 +58,5 @@ type Components struct {
 func (s *Server) Components() Components {
 	return Components{Peers: s.peers, Sessions: s.front.sessions, Fleet: s.fleet, Observer: s.observer,
 		Images: s.images, Deployer: s.leader.deployer, Git: s.git,
-		Databases: s.databases, Volumes: s.volumes, Backups: s.backups}
+		Databases: s.databases, Backups: s.backups}
 }

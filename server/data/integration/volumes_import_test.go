@@ -14,7 +14,6 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/data/archive"
 	"paas/server/servertest"
 	"paas/store/command"
 )

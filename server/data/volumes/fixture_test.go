@@ -119,7 +119,8 @@ func (w *world) wantVolumes(want ...string) {
 		got = append(got, fmt.Sprintf("%s@%s=%s", v.Name, control.NodeName(st, v.Node), w.Read(v)))
 	}
 	slices.Sort(got)
-	if slices.Sort(want); !slices.Equal(got, want) {
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
 		w.T.Errorf("blog has the volumes %q, want %q", got, want)
 	}
 }
