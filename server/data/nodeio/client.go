@@ -17,6 +17,8 @@ type Sessions interface {
 	// Node returns an error of KindUnavailable if the node is not connected.
 	Node(id cluster.NodeID) (mesh.NodeCalls, error)
 	Volume(ctx context.Context, id cluster.NodeID, in mesh.VolumeRequest, t mesh.Terminal) error
+	ForeignVolumes(ctx context.Context, id cluster.NodeID) ([]mesh.ForeignVolume, error)
+	AdoptVolume(ctx context.Context, id cluster.NodeID, in mesh.AdoptRequest) error
 }
 
 // Client reaches the data on nodes through their agents, which are connected to the leader only. It is safe for concurrent use.

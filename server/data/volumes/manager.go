@@ -15,16 +15,10 @@ import (
 // Config configures a Manager.
 type Config struct {
 	Backups  *backups.Manager
-	Sessions Sessions
+	Sessions nodeio.Sessions
 	Reports  *fleet.VolumeReports
 	// Spaces returns the file systems of a node.
 	Spaces func(cluster.NodeID) []cluster.Space
-}
-
-// Sessions reaches the volumes on nodes, including those of other clusters.
-type Sessions interface {
-	nodeio.Sessions
-	adoption.Nodes
 }
 
 // Databases does those steps of a restore that concern a database rather than its volume.
@@ -41,7 +35,6 @@ type Databases interface {
 type Manager struct {
 	*control.Plane
 	nodes     nodeio.Client
-	foreign   adoption.Nodes
 	backups   *backups.Manager
 	databases Databases
 	reports   *fleet.VolumeReports
@@ -51,7 +44,7 @@ type Manager struct {
 
 // New returns a Manager. It starts nothing.
 func New(p *control.Plane, c Config) *Manager {
-	return &Manager{Plane: p, nodes: nodeio.Client{Plane: p, Sessions: c.Sessions}, foreign: c.Sessions, backups: c.Backups,
+	return &Manager{Plane: p, nodes: nodeio.Client{Plane: p, Sessions: c.Sessions}, backups: c.Backups,
 		reports: c.Reports, spaces: c.Spaces}
 }
 
@@ -70,7 +63,7 @@ func (m *Manager) Part() control.Part {
 		API: func(all *api.Services) {
 			all.Backups, all.VolumeFiles = backupService{m.backups, m}, volumeFiles{m}
 			all.Volumes = adoption.New(m.Plane, adoption.Config{Volumes: &volumeService{m.Plane, m.reports, m.nodes},
-				Nodes: m.foreign, Filled: m.reports.NoteFilled})
+				Nodes: m.nodes.Sessions, Filled: m.reports.NoteFilled})
 		},
 	}
 }
