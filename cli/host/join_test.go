@@ -94,6 +94,29 @@ func TestAHostThatIsInNeedsNoString(t *testing.T) {
 	}
 }
 
+// The service keeps its join token. If servers refused to start with it after a long outage, the quorum would be lost.
+func TestOnlyAnAgentMustRejoinAfterItsCertificateHasExpired(t *testing.T) {
+	ours := identitytest.Authority(t, "test")
+	in := &command.Invocation{Program: &command.Program{Out: &display.Output{Out: io.Discard, Err: io.Discard}}}
+	for role, refused := range map[identity.Role]bool{identity.RoleAgent: true, identity.RoleServer: false} {
+		dir := t.TempDir()
+		n, err := ours.NewNode(cluster.NodeID(identity.NewID()), role, nil, time.Now().AddDate(0, 0, -40))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := n.Save(filepath.Join(dir, "node")); err != nil {
+			t.Fatal(err)
+		}
+		joins, err := needsJoin(in, clitest.JoinString(ours), dir, role)
+		if joins {
+			t.Errorf("the %s would join again", role)
+		}
+		if refused && !cluster.HasCode(err, "certificate_expired") || !refused && err != nil {
+			t.Errorf("the %s got the error %v", role, err)
+		}
+	}
+}
+
 // TestAServerOnLoopbackIsAlone: nobody else can join it. One that has others does not
 // go there.
 func TestAServerOnLoopbackIsAlone(t *testing.T) {

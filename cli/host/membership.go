@@ -57,7 +57,7 @@ func needsJoin(in *command.Invocation, j *identity.JoinString, dir string, role 
 	case n.Role != role:
 		return false, elsewhere.Because("the state in %s already belongs to this cluster, as %s", dir, n.Role).
 			WithHint("start it in that role: paas " + n.Role.String() + " --data " + display.ShellWord(dir))
-	case time.Now().After(n.NotAfter()):
+	case role == identity.RoleAgent && time.Now().After(n.NotAfter()): // a server renews its own certificate
 		return false, cluster.Conflict("certificate_expired", "this node cannot rejoin with its old identity").
 			Because("its certificate expired at %s, while it was offline", n.NotAfter().UTC().Format(time.RFC3339)).
 			WithHint("rejoin with an empty directory (--data DIR), and remove the old node: paas nodes remove NODE")
