@@ -58,8 +58,6 @@ type StubAgent struct {
 	// Programs plays databases and migrations unless it is nil. MemoryBytes is the node's memory; 0 means 1 GiB.
 	Programs    *StubPrograms
 	MemoryBytes int64
-	// Level is the feature level that it reports; 0 means the current one.
-	Level int
 	// Written are the data files of each replica, Saved the copies on the node, and Pinned the ID of the one that must not
 	// expire. They are guarded by Mu.
 	Written []cluster.DataFile
@@ -90,7 +88,7 @@ func (a *StubAgent) connect(ctx context.Context, s *server.Server) error {
 	}
 	hello := mesh.Hello{
 		Node: cluster.Node{ID: node.ID, Name: name, Zone: zone, Router: a.Node == nil, Apps: true, Address: s.Addr().String(),
-			FeatureLevel: cmp.Or(a.Level, cluster.FeatureLevel), Arch: "amd64", MemoryBytes: cmp.Or(a.MemoryBytes, 1<<30), CPUMilli: 4000},
+			FeatureLevel: cluster.FeatureLevel, Arch: "amd64", MemoryBytes: cmp.Or(a.MemoryBytes, 1<<30), CPUMilli: 4000},
 		Observed: a.observed(nil)}
 	sess, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Calls: a, Heartbeat: a.Disk.Heartbeat, Volume: a.Disk.copy,
 		Logger: slog.New(slog.DiscardHandler), Hello: hello, OnWelcome: func(w mesh.Welcome) { a.Welcome.Store(&w) }})

@@ -31,8 +31,6 @@ type StubDisk struct {
 	offers []cluster.OfferStatus
 	// Hang lets the next write into a volume hang after its first part, and Full lets all fail.
 	Hang, Full bool
-	// Slow keeps the first pass of a move from ending.
-	Slow bool
 	// Pace is the time that a read takes for each 32 KiB.
 	Pace time.Duration
 	// Unreadable lets the backups of volumes fail, and Breaks lets them fail after their data.
@@ -117,7 +115,7 @@ func (d *StubDisk) copy(ctx context.Context, in mesh.VolumeRequest, t mesh.Termi
 	}
 	if !in.Volume.Fresh {
 		if in.Move {
-			if err := d.precopy(ctx, t); err != nil {
+			if err := mesh.AwaitFinalPass(ctx, t); err != nil { // the first pass sends nothing, as if all files changed afterwards
 				return 0, err
 			}
 		}
@@ -189,20 +187,6 @@ func (d *StubDisk) script(ctx context.Context, t mesh.Terminal, volume cluster.V
 	_ = t.Send(ctx, mesh.Frame{Kind: mesh.FrameStdout, Data: []byte(cmp.Or(d.Read(volume), dump))})
 	_ = t.Send(ctx, mesh.Frame{Kind: mesh.FrameStderr, Data: fmt.Appendln(nil, services.ResultMark, time.Now().UnixMilli())})
 	return true
-}
-
-// precopy is the first pass of a move. It sends nothing, as if all files changed afterwards.
-func (d *StubDisk) precopy(ctx context.Context, t mesh.Terminal) error {
-	for {
-		var slow bool
-		d.With(func() { slow = d.Slow })
-		if !slow {
-			return mesh.AwaitFinalPass(ctx, t)
-		}
-		if err := wait.Sleep(ctx, 100*time.Millisecond); err != nil {
-			return err
-		}
-	}
 }
 
 // asIncrement plays a node whose volume is a single entry.

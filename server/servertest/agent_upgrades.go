@@ -59,13 +59,6 @@ func (u *StubUpgrades) LoseRow() {
 	u.lostRows++
 }
 
-// Closed reports whether the database in a volume refuses apps.
-func (u *StubUpgrades) Closed(volume cluster.VolumeID) bool {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	return u.closed[volume]
-}
-
 // script plays a script of the database in a volume, or reports false.
 func (u *StubUpgrades) script(ctx context.Context, command []string, t mesh.Terminal, volume cluster.VolumeID) (code int, known bool) {
 	_, script, _ := parseScript(command)
