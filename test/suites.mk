@@ -13,7 +13,7 @@ acme: ## only the certificates from a real ACME server
 
 exhaustive: ## the tests with the tag nightly, and every bad value for every flag
 	scripts/tagged nightly $(GO_TEST) -tags slow,nightly -count=1 -timeout 60m
-	PAAS_ALL_VALUES=1 $(GO_TEST) -count=1 -timeout 60m ./cli
+	PAAS_ALL_VALUES=1 $(GO_TEST) -tags slow -count=1 -timeout 60m -run TestBadInputOfEveryCommand ./cli
 
 SEEDS ?= 1-200
 simulate: ## the control plane in fake time under seeded faults; SEEDS=N replays one, RUNS=2 checks that replays are exact

@@ -10,6 +10,11 @@ import (
 	"testing"
 )
 
+var (
+	forms  = regexp.MustCompile(`(?s)<form [^>]*method="post" action="([^"]+)"(.*?)</form>`)
+	hidden = regexp.MustCompile(`<input type="hidden" name="([^"]+)" value="([^"]*)"`)
+)
+
 // sender returns a function that sends a request to a small cluster's dashboard as one user, and returns the status and
 // the page.
 func sender(t *testing.T) func(method, path, from string, form url.Values) (int, string) {

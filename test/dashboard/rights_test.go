@@ -1,3 +1,5 @@
+//go:build slow
+
 package main
 
 import (
@@ -16,8 +18,6 @@ import (
 
 var (
 	links   = regexp.MustCompile(`<a [^>]*href="(/[^"#]*)`)
-	forms   = regexp.MustCompile(`(?s)<form [^>]*method="post" action="([^"]+)"(.*?)</form>`)
-	hidden  = regexp.MustCompile(`<input type="hidden" name="([^"]+)" value="([^"]*)"`)
 	appPath = regexp.MustCompile(`^/apps/([^/]+)`)
 	others  = regexp.MustCompile(`formaction="([^"]+)"`)
 )

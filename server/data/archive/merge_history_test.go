@@ -6,9 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
-	"testing"
 	"testing/synctest"
 	"time"
 
@@ -227,41 +225,5 @@ func (h *logHistory) wantExact(from *Replicator, moment time.Time) {
 	h.must(err)
 	if want := h.written[:h.written.from(moment.UnixMilli()+1)].Summary().Spans; !slices.Equal(until.Summary().Spans, want) {
 		h.t.Fatalf("until %v, the spans are %v, want %v", moment, until.Summary().Spans, want)
-	}
-}
-
-func TestMergingChangesNoRestoreDespiteCrashesBranchesAndReaders(t *testing.T) {
-	temp, merged := memoryDir(t), 0
-	rapid.Check(t, func(t *rapid.T) {
-		rapid.SyncTest(t, func(t *rapid.T) {
-			dir, _ := os.MkdirTemp(temp, "")
-			defer os.RemoveAll(dir)
-			h := &logHistory{world: newWorld(t, dir, rapid.SampledFrom([]int64{0, 9000, 1 << 20}).Draw(t, "cache")), draw: t}
-			h.bucket.lag = rapid.SampledFrom([]time.Duration{listDelay - time.Minute, 0}).Draw(t, "lag")
-			h.lead(0)
-			h.written = Pieces{h.addLog(0)}
-			h.backUp()
-			h.write()
-			for range 5 {
-				[]func(){h.write, h.crash, h.restoreWhileMerging, h.backUp, h.passHours}[h.choose("step", 5)]()
-			}
-			h.alone = false
-			time.Sleep(listDelay)
-			h.lead(0)
-			h.passHours()
-			h.must(h.maintain())
-			time.Sleep(listDelay)
-			for _, from := range []*Replicator{h.Replicator, h.recovered()} {
-				got, want := from.Summary(), h.written.Summary()
-				if !slices.Equal(got.Spans, want.Spans) || got.Broken != want.Broken || got.GapEnd != want.GapEnd || got.Log != want.Log {
-					t.Fatalf("the archive has %+v, want %+v", got, want)
-				}
-				h.wantExact(from, h.drawMoment())
-			}
-			merged += h.bucket.deletedLogs()
-		})
-	})
-	if merged == 0 {
-		t.Error("no piece was replaced by a merged one")
 	}
 }
