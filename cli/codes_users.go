@@ -9,7 +9,7 @@ var userCodes = []codeHelp{
 	{"one_time_token", "A one-time token can be used only to log in.",
 		"Log in with it: `paas login URL --token TOKEN`"},
 	{"token_name token_exists scope ttl expires_at",
-		"A token needs a unique name, a valid scope and a valid lifetime.",
+		"The token's scope does not permit this action, or the name, scope or lifetime of a new token is invalid.",
 		"For example: `paas token create --name ci --scope deploy --ttl 30d`"},
 	{"agent_scope", "The token is for a coding agent. It cannot read variables or data, run commands, or remove anything.",
 		"Ask a user to make the change with their own login: `paas help agents`"},
@@ -36,7 +36,8 @@ var userCodes = []codeHelp{
 	{"ticket form device not_allowed_yet", "The login expired, or has not been approved in a browser yet.",
 		"Start again: `paas login URL`"},
 	{"sign_in account provider issuer client_id client_secret scopes redirect domains session",
-		"SSO sign-in failed, or the identity provider is not fully configured.",
+		"SSO sign-in failed, or the identity provider is not fully configured. The code redirect also means that a " +
+			"domain's redirect is invalid, and session that a node is disconnected.",
 		"An owner can view the settings with `paas users provider`. To change them, see: `paas help users provider set`"},
 	{"no_person key", "This action requires a user, but the token does not belong to one.",
 		"Log in as a user: `paas login URL`"},
@@ -45,7 +46,7 @@ var userCodes = []codeHelp{
 	{"context home", "No context is selected, or the contexts file cannot be read. From a build: a symlink points " +
 		"outside the source, or the source is too large.",
 		"List contexts with `paas context`, log in with `paas login URL`, or start a local cluster: `paas up --detach`"},
-	{"server url", "The server URL is missing or invalid. Tokens are sent only over TLS, except to the local machine.",
+	{"server url", "A URL is missing or invalid. Tokens are sent only over TLS, except to the local machine.",
 		"Use a URL such as https://192.0.2.10:7443"},
 	{"passphrase backup", "The passphrase is wrong or too short, or the file is not a backup that this version can read.",
 		"Verify the file: `paas backup verify FILE`"},

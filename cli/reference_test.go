@@ -196,9 +196,9 @@ const metricsIntroduction = `Query these with PromQL; see [Monitoring](../operat
 | Prefix | Labels |
 |---|---|
 | ` + "`paas_node_` | `node`, `zone`" + ` |
-| ` + "`paas_instance_` | `app`, `process`, `instance`, `release`, `node`, `zone`" + ` |
+| ` + "`paas_instance_` | `app`, `process`, `instance`, `release`; `node` and `zone` for resource use and scrapes" + ` |
 | ` + "`paas_router_` | `app`, `node`, `zone`" + ` |
-| ` + "`paas_app_` | `app`, `process`" + ` |
+| ` + "`paas_app_` | `app`; `process` for the numbers of replicas" + ` |
 | ` + "`paas_events_` | `app`, `action`" + ` |
 | ` + "`paas_certificate_` | `host`" + ` |
 

@@ -4,7 +4,7 @@ package schema
 func Schedule() []Key {
 	return []Key{
 		{Name: "cron", Field: "Cron", Type: String, Example: `"30 2 * * *"`,
-			Doc: "A cron expression with 5 fields, or @hourly, @daily, @weekly, @monthly or @yearly."},
+			Doc: "A cron expression with 5 fields, @hourly, @daily, @weekly, @monthly, @yearly or an interval such as @every 10m."},
 		{Name: "timezone", Field: "Timezone", Type: String, Example: `"Europe/Berlin"`, Default: "UTC",
 			Doc: "The IANA time zone of the expression."},
 		{Name: "concurrency", Field: "Concurrency", Type: String, Example: `"queue"`, Default: "forbid",

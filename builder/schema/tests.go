@@ -17,7 +17,7 @@ func Test() []Key {
 		{Name: "skip", Field: "Skip", Type: Boolean, Example: "true", Default: "false",
 			Doc: "Run no tests, even if app.json has some."},
 		{Name: "services", Field: "Services", Type: List, Example: `["postgres", "valkey:8"]`,
-			Default: "those that the app is linked to",
+			Default: "the test add-ons of app.json, or those that the app is linked to",
 			Doc:     "The kinds of temporary databases that the tests get, with optional versions."},
 		{Name: "env", Type: Variables, Example: `{ NODE_ENV = "test" }`, Doc: "Environment variables of the tests. Not for secrets."},
 		{Name: "memory", Field: "MemoryBytes", Type: Size, Example: `"2G"`, Default: "1G",

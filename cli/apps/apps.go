@@ -81,8 +81,9 @@ func appsDestroyVerb() *command.Verb {
 	return &command.Verb{Name: "destroy", Aliases: []string{"delete"}, Summary: "permanently delete an app",
 		Args: "[NAME]", Takes: command.UpToOne,
 		Needs: command.NeedsServer, Run: destroyApp,
-		About: "Permanently deletes the app's containers, images, releases, config and git repository. Its volumes\n" +
-			"are kept (see paas volumes list --all). To confirm, type the app name, or name the app and pass --yes.",
+		About: "Permanently deletes the app's containers, images, releases, config, git repository and review apps. Its\n" +
+			"volumes are kept (see paas volumes list --all). To confirm, type the app name, or name the app and pass\n" +
+			"--yes.",
 		Flags:    command.DestroyFlags(command.AppFlags()...),
 		Examples: []string{"paas apps destroy -a blog --yes"}}
 }

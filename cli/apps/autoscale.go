@@ -33,7 +33,8 @@ func AutoscaleVerb() *command.Verb {
 					&cli.IntFlag{Name: "max", Usage: "`N`: maximum number of replicas",
 						DefaultText: strconv.Itoa(cluster.DefaultMaxReplicas)},
 					&cli.IntFlag{Name: "cpu",
-						Usage:       "`PERCENT`: target CPU usage, relative to a replica's reservation or else to one core",
+						Usage: "`PERCENT`: target CPU usage, relative to a replica's reservation, or else to " +
+							"one core or a lower CPU limit",
 						DefaultText: "70 if no other target is set"},
 					&cli.IntFlag{Name: "memory", Usage: "`PERCENT`: target memory usage, relative to a replica's limit"},
 					&cli.IntFlag{Name: "host-cpu", Usage: "`PERCENT`: target CPU usage of the nodes that run the replicas"},

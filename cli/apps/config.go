@@ -35,8 +35,8 @@ func ConfigVerb() *command.Verb {
 				About: "KEY alone asks for the value on a terminal, and KEY=- reads it from stdin. Both keep it out of your shell\n" +
 					"history. In KEY:=VALUE, ${NAME} stands for another variable, also one that paas sets, and $$ for a dollar\n" +
 					"sign. With -p, the project's apps restart one after another.\n\n" +
-					"The app restarts with the code that is live. If newer code has failed to deploy, the command offers on a terminal\n" +
-					"to deploy that instead.",
+					"The app restarts with the code that is live. If newer code has failed with an error that names the\n" +
+					"variable, the command offers on a terminal to deploy that instead.",
 				Examples: []string{"paas config set LOG_LEVEL=info WORKERS=4", "paas config set API_KEY=- < key.txt",
 					"paas config set 'QUEUE_URL:=${REDIS_URL}/1'", "paas config set LOG_LEVEL=info -p shop"}},
 			{Name: "unset", Aliases: []string{"rm"}, Summary: "remove environment variables and restart the app", Args: "KEY...",

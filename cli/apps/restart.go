@@ -12,7 +12,7 @@ import (
 // RestartVerb returns the command "paas restart".
 func RestartVerb() *command.Verb {
 	return &command.Verb{Name: "restart", Group: command.GroupChange,
-		Summary: "restart replicas one at a time", Args: "[TYPE]...",
+		Summary: "restart replicas in turn, as a deployment does", Args: "[TYPE]...",
 		Takes: command.ZeroOrMore, Needs: command.NeedsApp, Changes: true, Flags: command.WaitFlags(command.DryRunFlag()), Run: restart,
 		Examples: []string{"paas restart", "paas restart worker -a blog"}}
 }

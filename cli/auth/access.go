@@ -25,8 +25,8 @@ func AccessVerb() *command.Verb {
 				Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Projects: true, Changes: true, Run: addAccess,
 				Flags: []cli.Flag{&cli.StringFlag{Name: "role", Usage: "`ROLE`: visitor, viewer, developer, operator or owner",
 					Value: "developer"}},
-				About: "New users are invited. The last line of the output is the user's login command. If they have no\n" +
-					"login yet, it contains a one-time token, so send it privately.",
+				About: "A cluster owner can also name a new user, who is then invited. The last line of the output is the user's\n" +
+					"login command. If they have no login yet, it contains a one-time token, so send it privately.",
 				Examples: []string{"paas access add maria@example.com --role owner -a blog"}},
 			{Name: "remove", Aliases: []string{"rm"}, Summary: "revoke a user's role in an app or a project", Args: "NAME",
 				Takes: command.One, Needs: command.NeedsApp, Projects: true, Changes: true, Run: removeAccess,

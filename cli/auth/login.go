@@ -30,13 +30,12 @@ func LoginVerb() *command.Verb {
 		About: "Without --token, prints a URL where you approve the login in a signed-in browser. A one-time token,\n" +
 			"such as the one on the server's console, is exchanged for a long-lived one. The server is verified\n" +
 			"by a publicly trusted certificate or by its CA fingerprint, never by its address alone. With another\n" +
-			"address of the current context's cluster, such as a floating address, it reuses that login.\n" +
-			"\n" +
+			"address of the current context's cluster, such as a floating address, it reuses that login.\n\n" +
 			"With --ci, a CI job exchanges its OIDC token for a token that lasts 1 hour; see paas token allow.\n" +
 			"GitHub Actions needs the permission id-token: write, Forgejo needs enable-openid-connect: true, and\n" +
-			"GitLab needs PAAS_ID_TOKEN in id_tokens. If the rule is for one app, the git remote paas is added.\n" +
-			"\n" +
-			"A URL without a port means port 443, where routers have public certificates, or 7443 with a CA flag.",
+			"GitLab needs PAAS_ID_TOKEN in id_tokens. If the rule is for one app, the git remote paas is added.\n\n" +
+			"A URL without a port means port 443, where routers have public certificates. It means 7443 with --ca or\n" +
+			"--ca-fingerprint, and also, except with --ci, if port 443 does not respond.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "token", Usage: "`TOKEN`: token from the server's console or paas token create; - reads stdin"},
 			&cli.StringFlag{Name: "ca-fingerprint", Usage: "`SHA256`: fingerprint of the cluster's CA, as sha256:…"},

@@ -241,7 +241,7 @@ func WaitFlags(own ...cli.Flag) []cli.Flag {
 
 // VerboseFlag returns the flag that shows all details of builds and rollouts.
 func VerboseFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "verbose", Usage: "show every build step, all of its output, and the states of replicas"}
+	return &cli.BoolFlag{Name: "verbose", Usage: "show the whole build log and the states of replicas"}
 }
 
 // YesFlag returns the flag that skips a confirmation.

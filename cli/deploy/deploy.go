@@ -22,11 +22,12 @@ func Verb() *command.Verb {
 		Summary: "deploy a directory, an image or a Git URL", Args: "[DIR]", Takes: command.UpToOne,
 		Needs: command.NeedsApp, Changes: true, Run: deploy,
 		About: "Uploads DIR, including uncommitted changes, but without .git and the files in .gitignore and\n" +
-			".paasignore. DIR defaults to the current directory. In a subdirectory of a git repository it\n" +
-			"defaults to the whole repository, unless you pass -a. Ctrl-C cancels the deployment until the\n" +
-			"rollout starts; after that, it continues in the background. With --canary, or canary under [deploy]\n" +
-			"in paas.toml, the new release runs alongside the current one for 5 minutes, and is rolled back if it\n" +
-			"has more errors or slower responses. --dry-run builds the image, but neither tests nor releases it.\n" +
+			".paasignore. DIR defaults to the current directory. In a subdirectory of a git repository it defaults to\n" +
+			"the repository's root if that is an app, unless -a, PAAS_APP or a nearer paas.toml names the app. Ctrl-C\n" +
+			"cancels the deployment until the rollout starts; after that, it continues in the background. With\n" +
+			"--canary, or canary under [deploy] in paas.toml, the new release runs alongside the current one, by\n" +
+			"default for 5 minutes, and is rolled back if it has more errors or slower responses. --dry-run builds\n" +
+			"the image, but neither tests nor releases it.\n" +
 			"Later deployments keep the commands, Dockerfile, port, memory and health check, unless paas.toml has them.",
 		Flags: slices.Concat(command.WaitFlags(&cli.StringFlag{Name: "image", Usage: "`IMAGE`: deploy a prebuilt image instead of a directory"},
 			&cli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "`TEXT`: release description"},

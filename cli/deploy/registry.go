@@ -33,8 +33,8 @@ func RegistryVerb() *command.Verb {
 					"or access token, checks it with the registry, and stores it encrypted. Builds use it for --image,\n" +
 					"FROM, COPY --from and base images. An app's own login takes precedence over one for all apps. Other\n" +
 					"apps cannot use an image that was pulled with it, except Docker Hub's official images. The app need not\n" +
-					"exist yet. For Amazon ECR, give the ID of an access key as the user and its secret as the password:\n" +
-					"The server gets a new token for each pull.",
+					"exist yet. For Amazon ECR, give the ID of an access key as the user and its secret as the password. The\n" +
+					"server then gets a new token for each pull.",
 				Flags: scope(&cli.StringFlag{Name: "username", Aliases: []string{"u"}, Usage: "`USER`: user name at the registry"},
 					&cli.BoolFlag{Name: "password-stdin", Usage: "read the password from stdin; the default without a terminal"}),
 				Examples: []string{"paas registry login registry.example.com --username ci -a blog",

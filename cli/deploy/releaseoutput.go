@@ -16,7 +16,7 @@ func releaseOutputVerb() *command.Verb {
 		Summary: "print or follow the output of a release command", Args: "[VERSION]",
 		Takes: command.UpToOne, Needs: command.NeedsApp,
 		About: "VERSION defaults to the latest release whose command ran. Output is kept for the app's last 50\n" +
-			"deployments, up to 16 MiB each.",
+			"deployments, or 5 once the disk fills.",
 		Examples: []string{"paas releases output", "paas releases output v7 -a blog"}, Run: releaseOutput}
 }
 

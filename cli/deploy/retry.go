@@ -17,7 +17,8 @@ func retryVerb() *command.Verb {
 			&cli.StringSliceFlag{Name: "env", Usage: "`KEY=VALUE`: set an environment variable, or with only KEY ask for it; repeatable"},
 			&cli.StringFlag{Name: "confirm", Usage: "`APP`: confirm a move to another database or volume"}),
 		About: "Deploys the same image without another build, and keeps the variables that were set since the failure.\n" +
-			"DEPLOYMENT defaults to the latest deployment if it has failed, or else to the failed one whose code still waits.",
+			"DEPLOYMENT defaults to the latest deployment if it has failed or was cancelled, or else to a failed one\n" +
+			"whose code is not live yet.",
 		Examples: []string{"paas deployments retry", "paas deployments retry d-91 --env API_KEY", "paas deployments retry --memory 1G"}}
 }
 

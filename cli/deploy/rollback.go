@@ -39,8 +39,8 @@ func RollbackVerb() *command.Verb {
 			"--again deploys a failed release with the variables that it had, and --port, --memory and --env change\n" +
 			"it. To keep the variables that were set since, use: paas deployments retry\n\n" +
 			"--with-data also restores the data from before the next release command, migration service or image\n" +
-			"update. The last two include volumes. VERSION then defaults to the release before the latest of them.\n" +
-			"The newer data is kept, and the printed command brings it back.",
+			"update. The last two can include volumes. VERSION then defaults to the release before the latest of\n" +
+			"them. The newer data is kept, and the printed command brings it back.",
 		Examples: []string{"paas rollback", "paas rollback v7 --yes",
 			"paas rollback v7 --keep-config", "paas rollback --with-data --dry-run"}}
 }

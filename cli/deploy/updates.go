@@ -32,8 +32,8 @@ func UpdatesVerb() *command.Verb {
 			{Name: "set", Summary: "set the update policy or the maintenance window", Needs: command.NeedsApp, Projects: true,
 				Changes: true, Run: setUpdates,
 				About: "notify checks daily and fires an alert. digest deploys the same tag when it moves, and patch also the\n" +
-					"newest X.Y.* with the same suffix. An update first backs up volumes and linked databases. An image that\n" +
-					"fails is rolled back, and not tried again. In a project, the apps that the policy does not suit are skipped.",
+					"newest X.Y.* with the same suffix. An image that fails is rolled back, and not tried again. In a\n" +
+					"project, the apps that the policy does not suit are skipped.",
 				Flags: []cli.Flag{&cli.StringFlag{Name: "policy", Usage: "`POLICY`: off, notify, digest or patch"},
 					&cli.StringFlag{Name: "schedule", Usage: "`CRON`: start of the maintenance window; daily at 03:00 by default"},
 					&cli.StringFlag{Name: "timezone", Usage: "`ZONE`: time zone of the schedule; UTC by default"}},

@@ -30,10 +30,8 @@ func Verb() *command.Verb {
 		Flags: append(command.ServerFlags(),
 			&cli.StringFlag{Name: "data", Usage: "`DIR`: data directory on this host",
 				DefaultText: "the one used by paas up or paas server"}),
-		About: "Checks this host, the cluster, and the app in the current directory, without changing anything. Each\n" +
-			"check reports OK (✓), a warning (!) or a failure (✗), with a suggested fix. The exit code is 1 if\n" +
-			"any check fails.\n" +
-			"\n" +
+		About: "Checks this host, the cluster, and the app in the current directory, without changing anything. The exit\n" +
+			"code is 1 if any check fails.\n\n" +
 			"For an operator, each node also starts a temporary container and tests its network, including links.\n" +
 			"An owner also sees the production checklist, whose open items are warnings: paas help production",
 		Examples: []string{"paas doctor", "paas doctor --json", "sudo paas doctor --data /var/lib/paas"}}

@@ -39,9 +39,9 @@ func NodesVerb() *command.Verb {
 				Needs: command.NeedsServer, Changes: true, Run: cordonNode, Examples: []string{"paas nodes cordon web-3"}},
 			{Name: "drain", Summary: "move all replicas to other nodes", Args: "NODE",
 				Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: drainNode,
-				About: "Each replacement starts before the old replica stops. The command returns immediately unless you\n" +
-					"pass --watch. If replicas cannot be placed elsewhere, they keep serving, and --watch reports the\n" +
-					"reason for each node (exit 7).",
+				About: "Each replacement starts before the old replica stops, unless the process has stop_first. Volumes do not\n" +
+					"move. The command returns immediately unless you pass --watch. If replicas cannot be placed elsewhere,\n" +
+					"they keep serving, and --watch reports the reason for each node (exit 7).",
 				Flags: []cli.Flag{&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "wait until the node is drained"},
 					&cli.DurationFlag{Name: "timeout",
 						Usage: "`DURATION`: stop watching after this time, such as 5m (exit 8); the drain continues"},

@@ -18,7 +18,7 @@ func nodesDiskVerb() *command.Verb {
 		Needs: command.NeedsServer, Run: showDisk,
 		About: "The default node is the leader. --free deletes the build cache of paas, Docker's\n" +
 			"copies of the images of earlier releases, and old build logs. It keeps all volumes and backups, and\n" +
-			"rollbacks still work. A server does this automatically when its disk is 80% full.\n" +
+			"rollbacks still work. A server does most of this automatically when its disk is 80% full.\n" +
 			"If release images fill the disk, add --keep-releases. You cannot roll back to a deleted release.",
 		Flags: []cli.Flag{&cli.BoolFlag{Name: "free", Usage: "delete caches first"}, command.YesFlag(),
 			&cli.BoolFlag{Name: "by-app", Usage: "list the usage of each app"},

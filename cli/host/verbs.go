@@ -12,8 +12,8 @@ import (
 func UpVerb() *command.Verb {
 	return &command.Verb{Name: "up", Group: command.GroupRun, Summary: "start a local cluster for development", Run: up,
 		About: "Runs the server, agent, router, builder and git endpoint in one process, on loopback. It requires\n" +
-			"only Docker: no root, domain or account. Ctrl-C or paas down stops it and its containers but keeps\n" +
-			"the state, and the next paas up restarts the apps.",
+			"only Docker and git: no root, domain or account. Ctrl-C or paas down stops it and its containers but\n" +
+			"keeps the state, and the next paas up restarts the apps.",
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "http", Usage: "`ADDRESS`: HTTP listen address, which serves apps to local browsers",
 				Value: "127.0.0.1:8080"},
@@ -22,7 +22,7 @@ func UpVerb() *command.Verb {
 			sshFlag("127.0.0.1:2222"),
 			&cli.StringFlag{Name: "data", Usage: "`DIR`: data directory", DefaultText: "~/.local/share/paas/dev"},
 			&cli.StringFlag{Name: "domain", Usage: "`DOMAIN`: base domain, so that apps are at APP.DOMAIN", Value: "localhost"},
-			&cli.BoolFlag{Name: "fresh", Usage: "delete everything in the data directory before starting"},
+			&cli.BoolFlag{Name: "fresh", Usage: "delete the apps and the state before starting; volumes are kept"},
 			&cli.StringFlag{Name: "registry",
 				Usage: "`ADDRESS`: loopback address of the image registry; chosen on first start by default"},
 			&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "run in the background once ready"},
@@ -51,8 +51,8 @@ func ServerVerb() *command.Verb {
 		Summary: "run a server node: control plane, router and apps", Run: runServer,
 		About: "Runs in the foreground, for use with systemd. SIGTERM stops the server but leaves apps running, and\n" +
 			"the next start adopts them. On first start, it prints the login command for the first owner.\n\n" +
-			"--domain, --trust-proxy, the --acme flags and the build limits seed cluster settings, so one server\n" +
-			"needs them. Change them later with paas settings.",
+			"--domain, --trust-proxy, the --acme flags and the build limits give the cluster settings their first\n" +
+			"values, so only one server needs them. Change them later with paas settings.",
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "data", Usage: "`DIR`: directory for persistent state",
 				EnvVars: []string{"PAAS_DATA"}},

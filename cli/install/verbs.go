@@ -24,13 +24,11 @@ func Verb() *command.Verb {
 		Args: "[USER@HOST]", Takes: command.UpToOne, Run: install,
 		About: "Checks the host, installs Docker and git if they are missing, starts paas as a systemd service, and logs\n" +
 			"you in. Without --join, the host becomes the first server of a new cluster. Running it again keeps\n" +
-			"all settings that you do not pass, and changes nothing else. A step that fails is undone.\n" +
-			"\n" +
+			"all settings that you do not pass, and changes nothing else. If a step fails, the earlier ones are\n" +
+			"undone where that is safe.\n\n" +
 			"A paas that you have built from a clone builds the host's binary there if it needs another one. A new\n" +
-			"node then trusts your signing key, so that paas cluster upgrade can send it your later builds.\n" +
-			"\n" +
-			"Finally it starts a test container, connects from it as a linked app would, and requests a page through\n" +
-			"the public address. If a test fails, paas stays installed, and the error names the fix.",
+			"node then trusts your signing key, so that paas cluster upgrade can send it your later builds.\n\n" +
+			"Finally it tests containers, links and the public address. If a test fails, paas stays installed.",
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "domain", Usage: "`DOMAIN`: base domain of a new cluster, so that apps are at APP.DOMAIN",
 				DefaultText: "IP.sslip.io"},

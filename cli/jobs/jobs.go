@@ -20,9 +20,7 @@ func Verb(oneOff ...*command.Verb) *command.Verb {
 	return &command.Verb{Name: "jobs", Group: command.GroupLook, Summary: "manage cron jobs and one-off jobs", Needs: command.NeedsApp,
 		About: "A job comes from paas jobs set, a schedule in paas.toml, or a cron entry in app.json. It never runs twice for\n" +
 			"one due time. When clocks go forward, a skipped time runs at the change; when they go back, a repeated\n" +
-			"time runs only the first time. A schedule for every hour follows the clock instead.\n" +
-			"If a run's node is lost, the run counts as running until its timeout. Its result is then unknown, and it\n" +
-			"is not repeated. paas jobs cancel RUN ends that wait.",
+			"time runs only the first time. A schedule for every hour follows the clock instead.",
 		Examples: []string{"paas jobs", "paas jobs run cleanup", "paas jobs history cleanup"},
 		Verbs: append([]*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list jobs with their last result and next due time",

@@ -34,8 +34,8 @@ func AlertsVerb() *command.Verb {
 			{Name: "add", Summary: "add or replace an alert rule", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsServer, Run: addAlert,
 				About: "Each series in the query result is one alert. In the summary, {{label}} expands to a label of the\n" +
-					"series and {{value}} to its value. An existing rule with the same name is replaced, even a built-in\n" +
-					"one.",
+					"series and {{value}} to its value. An existing rule with the same name is replaced, even a built-in one\n" +
+					"other than not-measured.",
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "query", Usage: "`PROMQL`: query that returns a result when the alert should fire"},
 					&cli.StringFlag{Name: "summary", Usage: "`TEXT`: one-line description of the alert", DefaultText: "the rule name"},

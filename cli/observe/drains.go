@@ -27,9 +27,9 @@ func DrainsVerb() *command.Verb {
 			{Name: "add", Summary: "add a log drain for an app or the whole cluster", Args: "URL",
 				Takes: command.One, Needs: command.NeedsServer, Run: addDrain,
 				About: "URL is syslog://HOST:PORT or syslog+tls://HOST:PORT (RFC 5424), https://… (NDJSON), otlp+https://…\n" +
-					"(OpenTelemetry) or loki+https://…. Use http instead of https for an unencrypted connection. Only new\n" +
-					"logs are sent. Credentials in the URL are never shown again. For an https drain, only the signing\n" +
-					"key is written to stdout, and only once.",
+					"(OpenTelemetry), loki+https://…, or prometheus+https://… for metrics. Use http instead of https for an\n" +
+					"unencrypted connection. Only new logs are sent. Credentials in the URL are never shown again. For an\n" +
+					"https drain, only the signing key is written to stdout, and only once.",
 				Flags: append(command.AppFlags(),
 					&cli.BoolFlag{Name: "all", Usage: "forward the logs of all apps and the cluster; requires the operator role"},
 					&cli.StringSliceFlag{Name: "source",

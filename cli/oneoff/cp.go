@@ -24,8 +24,7 @@ func CopyVerb() *command.Verb {
 		Args: "SOURCE TARGET", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Run: runCopy,
 		About: "One of the paths must be in a replica, as in web.1:/path. Directories are copied recursively. If\n" +
 			"TARGET is a directory, the copy is placed inside it; otherwise TARGET is the new name. The image\n" +
-			"does not need tar. Files copied to a replica exist only in that replica, and are lost when it is\n" +
-			"replaced unless they are in a volume.",
+			"does not need tar.",
 		Examples: []string{"paas cp seed.sql web.1:/tmp/", "paas cp web.1:/app/log ./log -a blog"}}
 }
 

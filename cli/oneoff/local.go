@@ -35,8 +35,8 @@ func LocalVerb() *command.Verb {
 		Needs: command.NeedsApp, PassThrough: command.FromFirstArg, OwnSignals: true, Changes: true, Run: runLocal,
 		About: "COMMAND runs on this machine, with the environment variables of the app's current release. Their\n" +
 			"URLs lead through tunnels to the linked databases and apps, so COMMAND reads and changes real data.\n" +
-			"No file is written. It needs the developer role, and is recorded in paas events. paas exits with\n" +
-			"COMMAND's exit code.",
+			"No file is written. It needs the developer role, or the operator role in a protected project, and is\n" +
+			"recorded in paas events. paas exits with COMMAND's exit code.",
 		Flags: []cli.Flag{&cli.StringSliceFlag{Name: "env", Aliases: []string{"e"},
 			Usage: "`KEY=VALUE`: add or replace a variable; repeatable"}},
 		Examples: []string{"paas local -- npm run dev", "paas local -a blog-staging -- python manage.py shell",

@@ -25,8 +25,8 @@ func ProxyVerb() *command.Verb {
 		Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, NumberFirst: true, Run: proxy,
 		About: "Listens on 127.0.0.1 until Ctrl-C and forwards each TCP connection through the cluster to the\n" +
 			"replica's port, without exposing it to anyone else. REPLICA is a name such as web.1, or a process\n" +
-			"type to use any of its replicas, and defaults to web. The app must listen on 0.0.0.0, not on\n" +
-			"127.0.0.1.",
+			"type to use any of its replicas, and defaults to web, or to the process of a database or a Compose\n" +
+			"service. The app must listen on 0.0.0.0, not on 127.0.0.1.",
 		Examples: []string{"paas proxy db 5432", "paas proxy 8081:8080 web.2 -a blog"}}
 }
 

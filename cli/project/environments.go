@@ -20,11 +20,11 @@ func planOnlyFlag() cli.Flag { return &cli.BoolFlag{Name: "dry-run", Usage: "onl
 
 func cloneVerb() *command.Verb {
 	return &command.Verb{Name: "clone", Args: "NAME ENVIRONMENT", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer,
-		Summary: "create an environment, such as staging, that shares nothing with the project", Run: cloneProject,
-		About: "Shows a plan and asks. The clone runs the project's current images with one replica each, and has its own\n" +
-			"databases, volumes, secrets and domains. Its scheduled jobs are paused. It gets only the variables and\n" +
-			"files that --inherit names, and those that point to the project's own services. After a failure,\n" +
-			"run it again.",
+		Summary: "create an environment of a project, such as staging", Run: cloneProject,
+		About: "Shows a plan and asks. The clone runs the project's current images with at most one replica each, and\n" +
+			"has its own databases, volumes, secrets and domains. Its scheduled jobs are paused. It gets only the\n" +
+			"variables and files that --inherit names, and those that point to the project's own services. After a\n" +
+			"failure, run it again.",
 		Flags: []cli.Flag{command.YesFlag(), planOnlyFlag(),
 			&cli.StringSliceFlag{Name: "inherit",
 				Usage: "`NAME`: a variable, generated secret, file or directory to copy; * matches any part of a variable's name; repeatable"},

@@ -46,8 +46,7 @@ func ApplyVerb() *command.Verb {
 		About: "Shows the plan and asks. Then it creates apps, databases, volumes, links and domains, and makes one\n" +
 			"release for each changed app, in the order of depends_on. A release that fails is rolled back, and\n" +
 			"the services that depend on it are left as they are. After a failure or an interruption, run it again.\n\n" +
-			"The plan lists what becomes public, what is created, changed, restarted, ignored or refused, whether it\n" +
-			"fits, and whether it survives the loss of a node or zone. It shows no values of variables or files.",
+			"The plan shows no values of variables or files.",
 		Flags: fileFlags(command.YesFlag(), planOnlyFlag(), exitCodeFlag(), command.VerboseFlag(),
 			&cli.StringFlag{Name: "confirm", Usage: "`PROJECT`: confirm a plan that moves a service to another database or volume"},
 			planIDFlag("apply only if the plan still has this ID, as --dry-run has shown it")),

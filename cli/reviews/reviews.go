@@ -26,12 +26,12 @@ func Verb() *command.Verb {
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list pull requests and their review apps", Needs: command.NeedsApp, Projects: true,
 				Run: list, Examples: []string{"paas reviews list"}},
 			{Name: "on", Summary: "turn on review apps, or change their settings", Needs: command.NeedsApp, Projects: true, Changes: true, Run: turnOn,
-				About: "Each open pull request of the app's source gets an app with its own empty databases. It sleeps after 30\n" +
-					"minutes without a request, and is destroyed with its data when the pull request closes, or 7 days after\n" +
-					"its last deployment. It has none of the app's variables unless --inherit names them. A link to another\n" +
-					"app leads to that app's review app for the same pull request, or to the app itself if --inherit names\n" +
-					"its variable. Settings that you omit stay as they are. Removing a variable from --inherit, or\n" +
-					"--no-copy-data, destroys the review apps that had access and creates them again.\n\n" +
+				About: "Each open pull request of the app's source gets an app with its own empty databases, up to --max. An\n" +
+					"untrusted pull request needs an approval first. The app sleeps after 30 minutes without a request, and\n" +
+					"is destroyed with its data when the pull request closes, or 7 days after its last deployment. It has\n" +
+					"none of the app's variables unless --inherit names them. Settings that you omit stay as they are.\n" +
+					"Removing a variable from --inherit, or --no-copy-data, destroys the review apps that had access and\n" +
+					"creates them again.\n\n" +
 					"With -p, each pull request gets a temporary environment of the whole project, from its own Compose file.\n" +
 					"--inherit then names shared variables, and --copy-data also fills volumes.",
 				Flags: []cli.Flag{

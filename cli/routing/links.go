@@ -31,16 +31,14 @@ func addLinkVerb() *command.Verb {
 		Summary: "connect an app to a database or another app", Args: "[APP] OTHER",
 		Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: linkApp,
 		About: "APP can then reach OTHER at OTHER.internal on the private network. Its URL is set in an environment\n" +
-			"variable, which creates a release: DATABASE_URL or REDIS_URL for a database, OTHER_URL for an app.\n" +
-			"Links are one-way, and apps without a link cannot reach either side. On an existing link, --as\n" +
-			"renames the variable.\n\n" +
+			"variable, which creates a release: DATABASE_URL, REDIS_URL or MONGODB_URI for a database, and OTHER_URL\n" +
+			"for an app. Links are one-way. On an existing link, --as renames the variable.\n\n" +
 			"For each NAME, --databases creates the database app_NAME in any kind but Valkey, and sets\n" +
 			"NAME_DATABASE_URL. Rails 8 needs cache, queue and cable. paas links remove keeps their data.\n" +
 			"On an existing link, --databases sets only the missing variables, unless you add --replace.\n\n" +
 			"If --replace takes the variable from a database of the same kind, the app's other variables that refer\n" +
 			"to that database move too, and so do its additional databases.\n\n" +
-			"An app that reads PGHOST, MYSQLHOST or DB_HOST also gets that group of variables, derived from\n" +
-			"DATABASE_URL. A push detects this; to choose, set DATABASE_VARIABLES to pg, mysql, db, laravel or off.\n\n" +
+			"For PGHOST, MYSQLHOST and DB_HOST, see: paas help databases.md\n\n" +
 			"Java apps also get JDBC_DATABASE_URL, _USERNAME and _PASSWORD, and the same for SPRING_DATASOURCE,\n" +
 			"except for a group of which they set a variable themselves. JDBC_SOURCE names the variable that\n" +
 			"these are derived from: set it to DATABASE_URL for a Dockerfile, or to off. For .NET, convert\n" +

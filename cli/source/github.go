@@ -23,8 +23,8 @@ func githubVerb() *command.Verb {
 				Run: showGitHubApp, Examples: []string{"paas source github show"}},
 			{Name: "create", Summary: "create a GitHub App in a browser", Needs: command.NeedsServer, Run: createGitHubApp,
 				About: "Opens a page of the dashboard, which sends you to GitHub to confirm the App and then to install it.\n" +
-					"The App reads contents, metadata, pull requests and checks, and writes commit statuses. The servers\n" +
-					"must trust the certificate of a GitHub Enterprise server. The link signs you in, and works once.",
+					"The App reads contents, metadata, pull requests, checks and Actions, and writes commit statuses. The\n" +
+					"servers must trust the certificate of a GitHub Enterprise server. The link signs you in, and works once.",
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "organization", Usage: "`NAME`: organization that owns the App; defaults to your account"},
 					&cli.StringFlag{Name: "url", Usage: "`URL`: GitHub Enterprise server", DefaultText: "https://github.com"},

@@ -15,7 +15,7 @@ import (
 
 const aboutSet = "Deploys the branch now, and then each new commit. paas first checks the URL, the token and the branch, and\n" +
 	"changes nothing if one is wrong. It creates a webhook if the token allows that, and otherwise prints the\n" +
-	"webhook's URL and secret. It polls every minute, or every 10 minutes while webhook deliveries arrive.\n" +
+	"webhook's URL and secret.\n" +
 	"For the URL that the app already follows, the settings that you omit are kept.\n\n" +
 	"The token needs to read the repository. For commit statuses and the webhook it needs write:repository\n" +
 	"on Gitea and Forgejo, the api scope and the Maintainer role on GitLab, and write access to commit\n" +
@@ -25,8 +25,7 @@ const aboutSet = "Deploys the branch now, and then each new commit. paas first c
 	"the repository itself. Git LFS files are fetched. Only owners can use a Git server on a paas server.\n\n" +
 	"For an ssh:// URL, the first attempt fails and prints a deploy key: add it to the repository and run the\n" +
 	"command again. paas then pins the server's host key. A token adds the API at https://HOST.\n\n" +
-	"--after names commit statuses, GitHub check runs or GitLab jobs, as the forge shows them. A commit whose\n" +
-	"check has failed is deployed when the check passes later.\n\n" +
+	"--after names commit statuses, GitHub check runs or GitLab jobs, as the forge shows them.\n\n" +
 	"With -p, paas applies the repository's Compose file to that project, and creates the project if necessary."
 
 // Verb returns the command "paas source".
@@ -42,8 +41,8 @@ func Verb() *command.Verb {
 					"paas source set https://git.example.com/team/shop.git --branch stable --after ci/test",
 					"paas source set git@git.example.com:team/shop.git", "paas source set https://git.example.com/team/shop.git -p shop"}},
 			{Name: "check", Summary: "check for a new commit now", Needs: command.NeedsApp, Projects: true, Run: check,
-				About: "Does not wait for the deploy. A commit that has failed or was rolled back is not deployed again;\n" +
-					"for that, use paas deploy --git URL.",
+				About: "Does not wait for the deployment. A commit that has caused a failure or was rolled back is not deployed\n" +
+					"again; for that, use paas deploy --git URL.",
 				Examples: []string{"paas source check -a blog"}},
 			{Name: "pause", Summary: "stop deploying new commits", Needs: command.NeedsApp, Projects: true, Changes: true,
 				Run:   update(api.SourceUpdate{Paused: true}, "paused"),

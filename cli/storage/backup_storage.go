@@ -14,7 +14,8 @@ func BackupStorageVerb() *command.Verb {
 	return &command.Verb{Name: "storage", Summary: "manage the S3-compatible bucket for backups",
 		About: "The bucket receives scheduled backups of the cluster state and images, and a copy of every database\n" +
 			"and volume backup. All backups are encrypted. With the bucket and the passphrase, you can restore\n" +
-			"the whole cluster. A bucket turns on daily backups of all attached volumes, unless you turned them off.",
+			"the whole cluster. A bucket turns on daily backups of attached volumes, unless you have turned them off,\n" +
+			"or the volume is an existing directory or belongs to a review app.",
 		Examples: []string{"paas backup storage", "paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"},
 		Verbs: []*command.Verb{
 			{Name: "show", Summary: "show the bucket, its latest cluster backup, and failing uploads",
@@ -22,9 +23,8 @@ func BackupStorageVerb() *command.Verb {
 			{Name: "set", Summary: "set the bucket that backups are copied to", Args: "URL", Takes: command.One,
 				Needs: command.NeedsServer, Changes: true, Run: setBackupStorage,
 				About: "URL is https://HOST/BUCKET or https://HOST/BUCKET/PREFIX. Access is tested immediately.\n" +
-					"paas does not delete old versions of objects or parts of interrupted uploads. Add the lifecycle rules\n" +
-					"AbortIncompleteMultipartUpload and, if the bucket is versioned, NoncurrentVersionExpiration and\n" +
-					"ExpiredObjectDeleteMarker.",
+					"paas does not delete old versions of objects or parts of interrupted uploads. For a lifecycle rule that\n" +
+					"does, see: paas help backups.md",
 				Flags:    command.BucketFlags(),
 				Examples: []string{"paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"}},
 			{Name: "remove", Aliases: []string{"rm"}, Summary: "stop copying backups; the bucket's contents are kept",

@@ -25,9 +25,9 @@ import (
 func ServicesVerb() *command.Verb {
 	return &command.Verb{Name: "databases", Aliases: []string{"services", "service", "database"}, Group: command.GroupChange,
 		Summary: "manage databases: " + strings.Join(services.Kinds(), ", "),
-		About: "A database stores its data in a volume and is backed up automatically. Only linked apps can reach\n" +
-			"it. App commands also work on databases: paas ps db, paas metrics -a db, paas restart -a db, paas\n" +
-			"proxy db 5432.",
+		About: "A database stores its data in a volume and is backed up automatically, unless it is a cache. Only linked\n" +
+			"apps can reach it, unless you open a public port. App commands also work on databases: paas ps db, paas\n" +
+			"metrics -a db, paas restart -a db, paas proxy db 5432.",
 		Examples: []string{"paas databases create postgres db && paas links add blog db", "paas databases"},
 		Verbs: withOptionalNames(append([]*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list databases",
@@ -39,7 +39,7 @@ func ServicesVerb() *command.Verb {
 				Flags: command.WaitFlags(planFlag(), connectionsFlag(), extensionsFlag(),
 					&cli.StringFlag{Name: "version", Usage: "`VERSION`: major version of the database"},
 					&cli.BoolFlag{Name: "standby",
-						Usage: "add a standby in another zone for automatic failover"}, syncFlag(), dataNodeFlag(),
+						Usage: "add a standby on another node for automatic failover (Postgres, Valkey)"}, syncFlag(), dataNodeFlag(),
 					&cli.StringFlag{Name: "disk", Usage: "`DIR`: store the data in this directory, which a node offers"},
 					&cli.BoolFlag{Name: "cache", Usage: "run Valkey as a cache: evict old keys when full, and skip backups"},
 					&cli.BoolFlag{Name: "reuse", Usage: "reuse the data of a destroyed database with this name"}),

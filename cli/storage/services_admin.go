@@ -19,7 +19,7 @@ func planFlag() cli.Flag {
 }
 
 func syncFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "sync", Usage: "use a synchronous standby: each commit waits for it"}
+	return &cli.BoolFlag{Name: "sync", Usage: "make each commit wait for the standby (Postgres)"}
 }
 
 // serviceAdminVerbs returns the commands that protect and maintain a service's data.
@@ -30,7 +30,7 @@ func serviceAdminVerbs() []*command.Verb {
 			Run: onService(func(ctx context.Context, in *command.Invocation, s service) error {
 				return backUp(ctx, in, s.Service.Volume())
 			}),
-			About:    "Databases are also backed up automatically. See their backups with paas databases info.",
+			About:    "To list the backups, including automatic ones, run paas databases backups.",
 			Examples: []string{"paas databases backup db", "paas databases backup db --verify"}},
 		{Name: "backups", Summary: "list backups, even of a destroyed database", Args: "NAME",
 			Takes: command.One, Needs: command.NeedsServer, Run: listServiceBackups,

@@ -20,8 +20,7 @@ func configVerb() *command.Verb {
 	return &command.Verb{Name: "config", Summary: "show or change the settings of a database", Args: "NAME [KEY=VALUE]...",
 		Takes: command.OneOrMore, Needs: command.NeedsServer, Run: onService(configureService),
 		About: "KEY= restores the default. Most settings of Postgres and Valkey apply immediately. Others restart\n" +
-			"the database, and are reverted if it does not start. Standbys, restores, clones and upgrades get\n" +
-			"the settings too. Those on which backups, replication or logins depend cannot be changed.",
+			"the database, and are reverted if it does not start.",
 		Flags: command.WaitFlags(&cli.BoolFlag{Name: "all", Usage: "list all settings with their valid values"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "only check the values, and show whether the database would restart"}),
 		Examples: []string{"paas databases config db work_mem=16MB", "paas databases config db --all",

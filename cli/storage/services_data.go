@@ -34,7 +34,8 @@ func importServiceVerb() *command.Verb {
 	return &command.Verb{Name: "import", Summary: "import a dump into an empty database", Args: "NAME FILE",
 		Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: onService(importService),
 		About: "FILE is SQL, a dump in pg_dump's custom or tar format, an archive of mongodump, or an RDB file. It may\n" +
-			"be gzipped; use - to read stdin. The database must be empty, and a failed import leaves it so.\n" +
+			"be gzipped; use - to read stdin. The database must be empty, and a failed import leaves it so. Except in\n" +
+			"Postgres, a crash or a failover can leave partial data.\n" +
 			"A missing --database is created.",
 		Flags:    []cli.Flag{databaseFlag()},
 		Examples: []string{"paas databases import db latest.dump", "paas databases import db queue.dump --database app_queue"}}

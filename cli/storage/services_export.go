@@ -26,8 +26,7 @@ func exportServiceVerb() *command.Verb {
 	return &command.Verb{Name: "export", Summary: "export a database dump to a new file", Args: "NAME FILE",
 		Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Run: onService(exportService),
 		About: "The database keeps running, and except for MongoDB the dump is a consistent snapshot. FILE is created\n" +
-			"only when the dump is complete. It has one database; if there are others, the command names them.\n" +
-			"Postgres's custom format needs a pg_restore as new as the server. Older clients can load SQL.",
+			"only when the dump is complete. It has one database; if there are others, the command names them.",
 		Flags: []cli.Flag{databaseFlag(),
 			&cli.StringFlag{Name: "format", Usage: "`FORMAT`: sql for plain SQL; Postgres writes custom by default"}},
 		Examples: []string{"paas databases export db db.dump", "paas databases export db db.sql --format sql",

@@ -18,10 +18,11 @@ import (
 func upgradeVerb() *command.Verb {
 	return &command.Verb{Name: "upgrade", Summary: "upgrade to the latest image or a new major version", Args: "NAME",
 		Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: onService(upgradeService),
-		About: "Without flags, restarts the database on the latest image of its major version, standby first. The\n" +
-			"restart also gives a database that an older paas created TLS, additional databases and all time zones.\n\n" +
-			"A major upgrade has three steps: --version, --switch and --finish. The last two compare the databases\n" +
-			"first. With --offline it is one step, during which apps cannot connect.\n\n" + extensionsAbout,
+		About: "Without flags, restarts the database on the latest image of its major version, standby first. A database\n" +
+			"from an older paas then also gets TLS, additional databases and all time zones.\n\n" +
+			"A major upgrade of Postgres has three steps: --version, --switch and --finish. The last two compare the\n" +
+			"databases first. paas finishes automatically 24 hours after the copy or the last switch, if both have\n" +
+			"the same data. With --offline the upgrade is one step, during which apps cannot connect.\n\n" + extensionsAbout,
 		Flags: command.TaskFlags(extensionsFlag(),
 			&cli.StringFlag{Name: "version", Usage: "`VERSION`: replicate to a new database with this major version"},
 			&cli.StringFlag{Name: "to", Hidden: true}, // for checkVersionSpelling, as is the second argument

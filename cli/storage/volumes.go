@@ -43,8 +43,9 @@ func VolumesVerb() *command.Verb {
 			attachVerb(), detachVerb(),
 			{Name: "destroy", Aliases: []string{"delete"}, Summary: "permanently delete a volume and its data",
 				Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: destroyVolume,
-				About: "Only destroy and destroy-orphan delete a volume's data. It survives deployments, destroying the\n" +
-					"app, paas down --purge and removing the node. To confirm, type the volume name, or pass -a and --yes.",
+				About: "A volume's data survives deployments, destroying the app, paas down --purge and removing the node. A\n" +
+					"volume that was created with --directory keeps its files even after this command. To confirm, type the\n" +
+					"volume name, or pass -a and --yes.",
 				Flags:    command.DestroyFlags(),
 				Examples: []string{"paas volumes destroy data -a blog --yes"}},
 		}, slices.Concat(volumeKeepVerbs(), volumeDataVerbs(), volumeArchiveVerbs(), volumeRecoveryVerbs())...)}

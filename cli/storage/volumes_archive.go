@@ -27,7 +27,7 @@ func volumeArchiveVerbs() []*command.Verb {
 			Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: importVolume,
 			About: "FILE is a tar, optionally gzipped. Use - to read stdin. The app keeps running during the upload,\n" +
 				"and then restarts with the new files. The old data is kept in another volume, and a failed import\n" +
-				"changes nothing. In a terminal, the command asks first.",
+				"changes nothing.",
 			Flags:    append(command.TaskFlags(), command.YesFlag()),
 			Examples: []string{"paas volumes import data uploads.tar.gz", "tar -C uploads -c . | paas volumes import data -"}},
 		{Name: "export", Summary: "export a volume's files to a new tar", Args: "NAME [FILE]",

@@ -66,8 +66,7 @@ func volumeDataVerbs() []*command.Verb {
 			Flags: command.TaskFlags(dataNodeFlag(), diskFlag()), Examples: []string{"paas volumes clone data copy"}},
 		{Name: api.CopyMove, Summary: "move a volume to another node or disk", Args: "NAME [OLD]",
 			Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
-			About: "All volumes that must share its node move with it. The files are copied while the app runs, and its\n" +
-				"replicas stop only for those that changed meanwhile. The original data is kept in the volume OLD, which\n" +
+			About: "All volumes that must share its node move with it. The original data is kept in the volume OLD, which\n" +
 				"defaults to NAME-old.",
 			Flags:    command.TaskFlags(dataNodeFlag(), diskFlag()),
 			Examples: []string{"paas volumes move data --node h2", "paas volumes move data --disk /mnt/big"}},

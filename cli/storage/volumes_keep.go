@@ -21,7 +21,7 @@ func volumeKeepVerbs() []*command.Verb {
 			Takes: command.ZeroOrMore, Needs: command.NeedsApp, Changes: true, Run: keepFiles,
 			About: "Stops the replica, moves the files with their contents into a volume, and starts a replica in which each\n" +
 				"PATH leads there. Without PATH, it keeps what paas volumes unsaved lists. A PATH that does not exist yet\n" +
-				"becomes a directory unless its name has an extension. Release commands and paas run see the same files.",
+				"becomes a directory unless its name has an extension.",
 			Flags: command.WaitFlags(&cli.StringFlag{Name: "process", Usage: "`TYPE`: process type that has the files; defaults to web"},
 				&cli.StringFlag{Name: "from", Usage: "`COPY`: take the files from the saved copy of a removed replica"}),
 			Examples: []string{"paas volumes keep", "paas volumes keep /app/db.sqlite3 /app/media", "paas volumes keep --from 3f9a1c2e77b0"}},

@@ -18,7 +18,7 @@ import (
 
 // Verb returns the command "paas cluster upgrade".
 func Verb() *command.Verb {
-	return &command.Verb{Name: "upgrade", Summary: "upgrade paas on all nodes, without downtime", Args: "[VERSION]",
+	return &command.Verb{Name: "upgrade", Summary: "upgrade paas on all nodes while apps keep running", Args: "[VERSION]",
 		Takes: command.UpToOne, Needs: command.NeedsServer, Run: run,
 		About: "Backs up the state, then restarts the followers, the leader, and the agents zone by zone. Each node\n" +
 			"verifies the release's signature. If one does not become healthy, it returns to its previous binary\n" +
