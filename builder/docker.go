@@ -242,7 +242,8 @@ type engineError struct {
 	text string
 	step *step // the one that has failed; nil if that is unknown
 	// outOfMemory is set if any build on the node has exceeded the limit of memoryBytes meanwhile.
-	outOfMemory            bool
+	// thrashed is set if paas has stopped the build, because it made no progress within that limit.
+	outOfMemory, thrashed  bool
 	memoryBytes, nodeBytes int64
 }
 

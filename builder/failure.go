@@ -75,6 +75,8 @@ func (j *job) failureReason(e *engineError) string {
 		reason = fmt.Sprintf("the step %q failed", s.Title)
 	}
 	switch limit := format.Bytes(e.memoryBytes); {
+	case e.thrashed:
+		return fmt.Sprintf("the build ran out of memory (%s shared by all builds on this node); it was stopped after a minute of thrashing", limit)
 	case e.exitCode() == killedCode && e.outOfMemory:
 		return fmt.Sprintf("the build ran out of memory (%s shared by all builds on this node); %s", limit, reason)
 	case e.exitCode() == killedCode:
@@ -90,7 +92,7 @@ func (j *job) buildFix(e *engineError) cluster.Fix {
 	if e.exitCode() == 0 && strings.Contains(e.text, "docker/dockerfile") {
 		return cluster.Fix{Text: "Docker cannot pull the image in the Dockerfile's # syntax line; try again later, or remove the line"}
 	}
-	if e.outOfMemory && (e.exitCode() == killedCode || cause.IsOutOfMemory(e.excerpt())) {
+	if e.thrashed || e.outOfMemory && (e.exitCode() == killedCode || cause.IsOutOfMemory(e.excerpt())) {
 		return moreMemory(e)
 	}
 	if cause.IsOutOfMemory(e.excerpt()) {

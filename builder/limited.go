@@ -78,7 +78,21 @@ func (j *job) buildLimited(ctx context.Context, kind Engine, s buildSpec) (strin
 		}
 		defer watch.Close() // a descriptor of ours: nothing is lost
 	}
-	id, err := j.buildBeating(ctx, kind, s)
+	building, stop := context.WithCancel(ctx)
+	var watcher sync.WaitGroup
+	thrashed := false
+	if group != nil {
+		watcher.Go(func() {
+			thrashed = group.AwaitThrashing(building, memory)
+			stop()
+		})
+	}
+	id, err := j.buildBeating(building, kind, s)
+	stop()
+	watcher.Wait()
+	if thrashed && err != nil {
+		return "", &engineError{text: "the build was stopped", thrashed: true, memoryBytes: memory, nodeBytes: nodeMemory}
+	}
 	if ended, ok := errors.AsType[*engineError](err); ok {
 		ended.outOfMemory, ended.memoryBytes, ended.nodeBytes = watch.RanOut(), memory, nodeMemory
 	}
