@@ -18,8 +18,10 @@ const (
 // Denylist describes one of the lists of TrafficRules whose entries refuse requests. The entries of a file and those of commands
 // add up, and removing one is an effect that needs consent.
 type Denylist struct {
-	// Name is that of the rule's flag, and Subject is what it denies.
-	Name, Subject string
+	// Name is that of the rule's flag.
+	Name string
+	// Effect begins the text of the effect that lifts an entry. It must not change, because approvals store that text.
+	Effect string
 	// Entries returns the field of t.
 	Entries func(t *TrafficRules) *[]string
 	// Parse checks entries. Its result is sorted and has no duplicates.
@@ -32,9 +34,9 @@ type Denylist struct {
 func Denylists() []Denylist {
 	parseAddresses := func(words []string) ([]string, error) { return ParsePrefixes("deny", words) }
 	return []Denylist{
-		{"deny", "addresses", func(t *TrafficRules) *[]string { return &t.Deny }, parseAddresses, PrefixesCover},
-		{"deny-agent", "user agents", func(t *TrafficRules) *[]string { return &t.DenyAgents }, ParseDeniedAgents, agentsCover},
-		{"deny-path", "paths", func(t *TrafficRules) *[]string { return &t.DenyPaths }, ParseDeniedPaths, pathsCover},
+		{"deny", "admits addresses", func(t *TrafficRules) *[]string { return &t.Deny }, parseAddresses, PrefixesCover},
+		{"deny-agent", "admits user agents", func(t *TrafficRules) *[]string { return &t.DenyAgents }, ParseDeniedAgents, agentsCover},
+		{"deny-path", "serves paths", func(t *TrafficRules) *[]string { return &t.DenyPaths }, ParseDeniedPaths, pathsCover},
 	}
 }
 

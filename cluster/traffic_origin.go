@@ -43,10 +43,15 @@ func (t TrafficRules) WithFile(file *TrafficRules) TrafficRules {
 // was to now. Entries of lists that it has left alone still belong to the file.
 func (t TrafficRules) AfterCommand(was, now TrafficRules) TrafficRules {
 	next := t.With(was, now)
-	for _, l := range Denylists() {
-		*l.Entries(&next) = ownEntries(*l.Entries(&t), *l.Entries(&was), *l.Entries(&now))
+	update := func(list func(*TrafficRules) *[]string) {
+		if before, after := *list(&was), *list(&now); !slices.Equal(before, after) {
+			*list(&next) = ownEntries(*list(&t), before, after)
+		}
 	}
-	next.Headers = ownEntries(t.Headers, was.Headers, now.Headers)
+	for _, l := range Denylists() {
+		update(l.Entries)
+	}
+	update(func(t *TrafficRules) *[]string { return &t.Headers })
 	if t.SignIn || was.SignIn != now.SignIn || !slices.Equal(was.Except, now.Except) {
 		next.SignIn, next.Except = now.SignIn, now.Except
 	}
@@ -55,9 +60,6 @@ func (t TrafficRules) AfterCommand(was, now TrafficRules) TrafficRules {
 
 // ownEntries returns the entries of a list that belong to commands, once the combined list has changed from was to now.
 func ownEntries(own, was, now []string) (kept []string) {
-	if slices.Equal(was, now) {
-		return own
-	}
 	for _, entry := range now {
 		if slices.Contains(own, entry) || !slices.Contains(was, entry) {
 			kept = append(kept, entry)

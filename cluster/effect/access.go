@@ -114,7 +114,7 @@ func (c appChange) compareRules(was, now *cluster.TrafficRules) {
 		c.add(Opens, "allow", "widens the allowlist of %s to %.200s", c.name, strings.Join(now.Allow, ", "))
 	}
 	for _, list := range now.Lifted(was) {
-		c.add(Opens, list.Name, "admits %s that %s has denied", list.Subject, c.name)
+		c.add(Opens, list.Name, "%s that %s has denied", list.Effect, c.name)
 	}
 	if was.User != "" && now.User == "" {
 		c.add(Opens, "basic auth", "removes the password of %s", c.name)

@@ -68,6 +68,29 @@ func kindsAfter(t *testing.T, change func(*records)) string {
 	return strings.Join(kinds, " ")
 }
 
+// An approval stores the texts of the effects that it covers, so it would not survive an upgrade that rewords one.
+func TestLiftedDenylistsKeepTheTextsOfReleasedVersions(t *testing.T) {
+	state := func(old *cluster.State, rules *cluster.TrafficRules) *cluster.State {
+		d := old.Draft(old.Index() + 1)
+		d.PutApp(cluster.App{Name: "blog", Current: 1, Traffic: rules})
+		d.PutRelease(cluster.Release{App: "blog", Version: 1})
+		return d.State()
+	}
+	before := state(&cluster.State{}, &cluster.TrafficRules{Deny: []string{"10.0.0.0/8"}, DenyAgents: []string{"Bot"}, DenyPaths: []string{"/admin"}})
+	all, err := Of(state(before, nil).Since(before), plainDatabases)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var texts []string
+	for _, e := range all {
+		texts = append(texts, e.Text)
+	}
+	want := []string{"admits addresses that blog has denied", "admits user agents that blog has denied", "serves paths that blog has denied"}
+	if !slices.Equal(texts, want) {
+		t.Errorf("got %q, want %q", texts, want)
+	}
+}
+
 func TestEffectsFollowFromTheDifference(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*records)
