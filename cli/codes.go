@@ -16,11 +16,28 @@ type codeHelp struct {
 	do    string // the remedy; commands are in back quotes, which are not printed
 }
 
+// codeGroup is a section of the reference of error codes.
+type codeGroup struct {
+	title string
+	codes []codeHelp
+}
+
+func codeGroups() []codeGroup {
+	return []codeGroup{
+		{"Router and API errors", requestCodes}, {"Build and deployment errors", deployCodes}, {"App errors", appCodes},
+		{"Job errors", jobCodes}, {"Git source errors", sourceCodes}, {"Credential errors", credentialCodes},
+		{"Port errors", portCodes}, {"Project errors", projectCodes},
+		{"User errors", userCodes}, {"Node errors", hostCodes}, {"Argument errors", valueCodes},
+	}
+}
+
 // allCodes returns the help for all codes. It is written for readers who have only the code, without the error's more
 // specific message.
-func allCodes() []codeHelp {
-	return slices.Concat(requestCodes, deployCodes, appCodes, userCodes, hostCodes, jobCodes, sourceCodes, credentialCodes, portCodes,
-		projectCodes, valueCodes)
+func allCodes() (all []codeHelp) {
+	for _, group := range codeGroups() {
+		all = append(all, group.codes...)
+	}
+	return all
 }
 
 // codePage returns the help for an error code or exit code, or "" if there is none.

@@ -108,7 +108,7 @@ func commandReference() string {
 	}
 	b.WriteString(flagTable(common))
 	each(verbs(), func(v *command.Verb) {
-		if v.Hidden {
+		if v.Hidden || v.Parent.Hidden {
 			return
 		}
 		level := strings.Repeat("#", 1+len(strings.Fields(v.Path())))
@@ -215,13 +215,7 @@ func metricsReference() string {
 func codeReference() string {
 	page := "# Error codes\n\n" + generatedMark + "These codes appear in `--json` output, API responses and the router's error pages. " +
 		"`paas help code CODE` explains one.\nSee also [exit codes](cli.md#exit-codes).\n"
-	for _, group := range []struct {
-		title string
-		codes []codeHelp
-	}{
-		{"Router and API errors", requestCodes}, {"Build and deployment errors", deployCodes}, {"App errors", appCodes},
-		{"User errors", userCodes}, {"Node errors", hostCodes}, {"Argument errors", valueCodes},
-	} {
+	for _, group := range codeGroups() {
 		page += "\n## " + group.title + "\n\n" + tableHead("Code", "Cause", "Remedy")
 		for _, h := range group.codes {
 			page += tableRow("`"+strings.Join(strings.Fields(h.codes), "`, `")+"`", h.why, h.do)
