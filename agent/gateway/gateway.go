@@ -29,7 +29,8 @@ type Config struct {
 	Network Network
 	// Redirect makes the firewall send packets for cluster.LinkNetwork to these ports of the host.
 	Redirect func(tcp, udp uint16) error
-	// Shortcut replaces the firewall's shortcuts.
+	// Shortcut replaces the firewall rules that take containers straight to their databases on this host, past the gateway.
+	// Other apps, and databases with a standby, get none.
 	Shortcut func([]engine.Shortcut) error
 	// Container returns the container of a replica of this host; "" if it has none.
 	Container func(cluster.AllocationID) string
@@ -44,7 +45,7 @@ type Config struct {
 	CallUDP func(context.Context, cluster.NodeID, Call) (udp.Conn, error)
 	// Resolvers returns the host's name servers.
 	Resolvers func() []netip.AddrPort
-	// Carry takes over two open sockets.
+	// Carry hands both sockets to the carrier, which copies between them.
 	Carry func(o carrier.Order, container, other *net.TCPConn) error
 	// Cut resets the carried connections of a route.
 	Cut func(route string)
@@ -73,7 +74,7 @@ type Gateway struct {
 	outages   outages
 	activity  activity
 	opens     chan chan<- error // asks Run to listen
-	started   chan struct{}     // asks Run for shortcuts now, because apps keep their first connections
+	started   chan struct{}     // asks Run for shortcuts now, because a connection that begins before its shortcut never uses it
 	busy      carrier.Counts[flow]
 }
 
@@ -94,7 +95,7 @@ type ports struct {
 // retryTime is the interval at which Run checks whether running containers need the ports.
 const retryTime = time.Second
 
-// Run serves containers until ctx ends. Open connections continue after that.
+// Run serves containers until ctx ends. Established connections continue after that.
 func (g *Gateway) Run(ctx context.Context) error {
 	var work sync.WaitGroup
 	defer work.Wait()

@@ -2,6 +2,8 @@ package gateway
 
 import (
 	"context"
+	"errors"
+	"log/slog"
 	"net"
 	"net/netip"
 	"reflect"
@@ -212,4 +214,25 @@ func TestAShortcutDoesNotPassToTheNextContainer(t *testing.T) {
 			t.Errorf("%s has %v", container, set)
 		}
 	}
+}
+
+func TestAShortcutIsRemovedAlthoughTheFirstAttemptFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		set, failure := []engine.Shortcut{{From: netip.MustParseAddr("192.0.2.1")}}, errors.New("the firewall is busy")
+		g := New(Config{Logger: slog.New(slog.DiscardHandler), Assignments: func() []mesh.Assignment { return nil },
+			Shortcut: func(all []engine.Shortcut) error {
+				if failure == nil {
+					set = all
+				}
+				return failure
+			}})
+		g.shortcuts.set = set
+		g.renewShortcuts(t.Context())
+		failure = nil
+		time.Sleep(shortcutRetryTime)
+		g.renewShortcuts(t.Context())
+		if len(set) > 0 {
+			t.Errorf("the firewall still has %v", set)
+		}
+	})
 }

@@ -7,12 +7,16 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"time"
 
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/internal/wait"
 )
+
+// shortcutRetryTime is the delay after the firewall has refused shortcuts.
+const shortcutRetryTime = 10 * time.Second
 
 // shortcuts tracks the shortcuts in the firewall. An address may pass to another container during a start, so there are
 // no shortcuts while a start is in progress.
@@ -21,6 +25,7 @@ type shortcuts struct {
 	set       []engine.Shortcut
 	known     bool                  // false while the firewall may have others: an earlier agent's, or after an error
 	used      bool                  // this agent has set some
+	failedAt  time.Time             // of the last update, if that has failed
 	starting  int                   // starts in progress
 	addresses map[string]netip.Addr // by container; nil after a start
 }
@@ -35,7 +40,7 @@ func (g *Gateway) suspendShortcuts() (resume func(), err error) {
 			return nil, err
 		}
 	}
-	s.set, s.known = nil, true
+	s.set, s.known, s.failedAt = nil, true, time.Time{}
 	s.starting++
 	return func() {
 		s.mu.Lock()
@@ -76,13 +81,17 @@ func (g *Gateway) renewShortcuts(ctx context.Context) {
 		}
 	}
 	slices.SortFunc(wanted, func(a, b engine.Shortcut) int { return cmp.Or(a.From.Compare(b.From), a.Link.Compare(b.Link)) })
-	if !slices.Equal(wanted, s.set) {
-		s.used = true
-		err := g.config.Shortcut(wanted)
-		s.set, s.known = wanted, err == nil
-		if err != nil {
-			g.config.Logger.Warn("shortcuts to databases were not set", "err", err)
-		}
+	retry := !s.failedAt.IsZero() && time.Since(s.failedAt) >= shortcutRetryTime
+	if slices.Equal(wanted, s.set) && !retry {
+		return
+	}
+	err := g.config.Shortcut(wanted)
+	if err != nil && s.failedAt.IsZero() {
+		g.config.Logger.Warn("shortcuts to databases were not set", "err", err)
+	}
+	s.set, s.known, s.used, s.failedAt = wanted, err == nil, true, time.Time{}
+	if err != nil {
+		s.failedAt = time.Now()
 	}
 }
 
