@@ -30,11 +30,12 @@ const (
 	reachPerNode = 30 * time.Millisecond
 	// placeTries is how many nodes may be lost one after the other.
 	placeTries = 3
+	// recordTries is how often the result of a command is proposed.
+	recordTries = 30
 )
 
-// releaser runs release commands: once per deployment, on any node. It looks at
-// the state alone; that a command is about to be begun is a command of the store's,
-// so that no server begins it a second time.
+// releaser runs the release command of each deployment at most once, on any node. It commits BeginCommand first, so that no
+// later leader runs the command again.
 type releaser struct {
 	*Deployer
 	assign  *fleet.Assigner
@@ -45,7 +46,7 @@ type releaser struct {
 	blockers BlockersFunc // may be nil
 }
 
-// MarkFunc returns the present points of an app's databases.
+// MarkFunc returns the current restore points of an app's databases.
 type MarkFunc func(context.Context, cluster.AppName) []cluster.DataPoint
 
 // MarkDataWith makes deployments record the result of mark before their release command. Call it before the loops run.
@@ -75,7 +76,7 @@ func (r *releaser) Run(ctx context.Context) error {
 			running[id] = cancel
 			g.Go(func() error {
 				defer cancel()
-				r.conduct(job, x)
+				r.runAndRecord(job, x)
 				select {
 				case ended <- id:
 				case <-ctx.Done():
@@ -87,7 +88,7 @@ func (r *releaser) Run(ctx context.Context) error {
 		case <-r.Store.Changed(st.Index()):
 		case id := <-ended:
 			delete(running, id)
-			// If its end was not recorded the next look tries again, without hurry.
+			// If the command could not begin, or its result was not stored, wait before the next pass.
 			if releasing(apps, r.Store.State())[id] != nil && wait.Sleep(ctx, time.Second) != nil {
 				return nil
 			}
@@ -103,7 +104,7 @@ func awaitsRelease(st *cluster.State, app *cluster.App) (*cluster.Deployment, bo
 	return x, !app.Destroying && x != nil && x.State == cluster.DeploymentReleasing
 }
 
-// releasing returns the deployments of a cache of awaitsRelease.
+// releasing returns the deployments whose release command is due. apps caches awaitsRelease.
 func releasing(apps *appcache.Cache[*cluster.Deployment], st *cluster.State) map[cluster.DeploymentID]*cluster.Deployment {
 	out := map[cluster.DeploymentID]*cluster.Deployment{}
 	for x := range apps.Values(st) {
@@ -112,17 +113,17 @@ func releasing(apps *appcache.Cache[*cluster.Deployment], st *cluster.State) map
 	return out
 }
 
-// conduct runs one command and records what became of it.
-func (r *releaser) conduct(ctx context.Context, x *cluster.Deployment) {
+// runAndRecord runs one command and records its result.
+func (r *releaser) runAndRecord(ctx context.Context, x *cluster.Deployment) {
 	begun, failure := r.begin(ctx, x)
 	if begun {
 		failure = r.attempt(ctx, x)
 	} else if failure == nil {
-		return // the deployment ended meanwhile, or who leads next begins it
+		return // Run or the next leader tries again, if the command is still due
 	}
 	if ctx.Err() != nil && failure != nil && failure.Code != codeReleaseInterrupted {
 		if !errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			return // cancelled: the state knows; shutting down: the next start sees the log
+			return // a cancellation is in the state already, and a new leader sees CommandAt
 		}
 		failure.Message = fmt.Sprintf("the release command timed out after %s", releaseTime)
 	}
@@ -130,17 +131,30 @@ func (r *releaser) conduct(ctx context.Context, x *cluster.Deployment) {
 	if failure != nil {
 		update.State, update.Failure = cluster.DeploymentFailed, failure
 	}
-	ctx, cancel := control.CleanupContext(ctx)
-	defer cancel()
-	st := r.Store.State()
-	_, err := r.Store.Propose(ctx, command.ApplyPlan{By: control.Platform(), Plan: cluster.Plan{Index: st.Index(), Deployments: []cluster.DeploymentUpdate{update}}})
-	if err != nil {
+	// Without its result, the command would count as interrupted, although it may have migrated the database.
+	for range recordTries {
+		err := r.record(ctx, update)
+		if err == nil {
+			return
+		}
 		r.Log.Warn("failed to record the result of a release command", "app", string(x.App), "deployment", string(x.ID), "err", err)
+		if wait.Sleep(ctx, time.Second) != nil {
+			return
+		}
 	}
 }
 
-// begin says in the state that the command is about to be run. It is not begun, without
-// a failure, if that could not be said: the state tells whether it was after all.
+// record commits an update, even if ctx has ended.
+func (r *releaser) record(ctx context.Context, update cluster.DeploymentUpdate) error {
+	ctx, cancel := control.CleanupContext(ctx)
+	defer cancel()
+	plan := cluster.Plan{Index: r.Store.State().Index(), Deployments: []cluster.DeploymentUpdate{update}}
+	_, err := r.Store.Propose(ctx, command.ApplyPlan{By: control.Platform(), Plan: plan})
+	return err
+}
+
+// begin commits BeginCommand. It returns a failure if the command had already begun, and false and nil if the caller should
+// try again.
 func (r *releaser) begin(ctx context.Context, x *cluster.Deployment) (begun bool, failure *cluster.Failure) {
 	interrupted := &cluster.Failure{Code: codeReleaseInterrupted, Instance: "release.1",
 		Message: "the release command was interrupted: its server stopped or lost leadership"}
@@ -167,7 +181,7 @@ func (r *releaser) attempt(ctx context.Context, x *cluster.Deployment) *cluster.
 		return &cluster.Failure{Code: code, Message: fmt.Sprintf(format, args...), Instance: "release.1"}
 	}
 	log, err := r.logs.create(releaseLogName(x.ID), "app", string(x.App), "process", "release", "release", x.Release.String())
-	if errors.Is(err, fs.ErrExist) { // begun by a program that did not yet record it
+	if errors.Is(err, fs.ErrExist) { // begun by an older version of paas, which did not set CommandAt
 		return fail(codeReleaseInterrupted, "the release command was interrupted by a server restart")
 	}
 	if err != nil {

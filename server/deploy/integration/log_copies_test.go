@@ -4,9 +4,11 @@ package integration
 
 import (
 	"bytes"
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,6 +16,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/servertest"
+	"paas/store"
 	"paas/store/command"
 )
 
@@ -109,6 +112,32 @@ func TestReleaseCommandRunsOncePerCluster(t *testing.T) {
 		}
 		if res := h.MustDeploy("blog", servertest.Procfile("web: ok\nrelease: ok\n")); res.Release != 3 {
 			t.Errorf("then: %+v", res)
+		}
+	})
+}
+
+func TestTheSuccessOfAReleaseCommandOutlastsAFailedProposal(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.MakeHost(t, nil)
+		var refused atomic.Bool
+		h.Proposing = func(_ *store.Store, c command.Command) error {
+			apply, _ := c.(command.ApplyPlan)
+			for _, update := range apply.Plan.Deployments {
+				if update.State == cluster.DeploymentRolling && h.Agent.Ran() > 0 && !refused.Swap(true) {
+					return context.DeadlineExceeded
+				}
+			}
+			return nil
+		}
+		h.Start()
+		h.Login()
+		h.CreateApp("blog")
+		h.MustDeploy("blog", servertest.Procfile("web: ok\nrelease: ok\n"))
+		if !refused.Load() {
+			t.Error("no proposal has failed")
+		}
+		if ran := h.Agent.Ran(); ran != 1 {
+			t.Errorf("the command ran %d times", ran)
 		}
 	})
 }
