@@ -29,7 +29,7 @@ func (r *Role) UnmarshalText(b []byte) error { return enumParse("role", roleName
 // storedRoles has the roles by their stored numbers, which never change. In memory, roles are numbered by rank.
 var storedRoles = []Role{RoleNone, RoleViewer, RoleDeveloper, RoleOperator, RoleOwner, RoleVisitor}
 
-// cborUint8 precedes a number in CBOR. Lower numbers are encoded as themselves (RFC 8949, 3).
+// cborUint8 is the CBOR header of a one-byte unsigned integer. Lower numbers are encoded as themselves (RFC 8949, 3).
 const cborUint8 = 24
 
 // MarshalCBOR encodes the stored number of r. An unknown role keeps its number, and validation refuses it.
@@ -196,7 +196,7 @@ func (r Rights) Scope() (Scope, []AppName) {
 	return least.Scope(), apps
 }
 
-// String formats r as in "viewer; developer in blog and shop".
+// String formats r as in "viewer; developer in blog, shop".
 func (r Rights) String() string {
 	var parts []string
 	if r.Role > RoleNone || len(r.Apps)+len(r.Projects) == 0 {

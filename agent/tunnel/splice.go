@@ -121,11 +121,11 @@ func tcpInfo(conn net.Conn) (info unix.TCPInfo) {
 	return info
 }
 
-// copy is io.Copy through a buffer that is lent.
+// copy is io.Copy with a pooled buffer.
 func (t *Server) copy(to io.Writer, from io.Reader) error {
 	buf := t.buffers.Get().(*[]byte)
 	defer t.buffers.Put(buf)
-	// Hidden, for TCPConn's own ways to copy know nothing of our buffers.
+	// The wrappers hide ReadFrom and WriteTo, which would bypass the buffer.
 	_, err := io.CopyBuffer(struct{ io.Writer }{to}, struct{ io.Reader }{from}, *buf)
 	return err
 }
@@ -133,7 +133,7 @@ func (t *Server) copy(to io.Writer, from io.Reader) error {
 // reset closes a connection such that the other side sees that it broke.
 func reset(conn net.Conn) {
 	resetOnClose(conn, true)
-	_ = conn.Close() // nothing is wanted of it any more
+	_ = conn.Close() // an error changes nothing
 }
 
 // resetOnClose sets whether closing conn sends RST instead of FIN, also when this process is killed. crypto/tls reports

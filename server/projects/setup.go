@@ -9,7 +9,7 @@ import (
 	"paas/store/command"
 )
 
-// A service that waits for its setup job is in maintenance mode, which links bypass. The page names the job, and
+// A service that waits for its setup job is in maintenance mode, in which linked apps can still reach it. The page names the job, and
 // distinguishes this from a maintenance mode that a user has turned on. It is stored, so its text must not change.
 const setupPageStart = "<!doctype html><title>Setting up</title><p>This site opens when its setup job has succeeded: "
 

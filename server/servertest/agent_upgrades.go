@@ -14,7 +14,7 @@ import (
 	"paas/services"
 )
 
-// StubUpgrades plays the scripts of a major upgrade for databases with one table. The zero value is ready.
+// StubUpgrades fakes the scripts of a major upgrade for databases with one table. The zero value is ready.
 type StubUpgrades struct {
 	mu sync.Mutex
 	// begun has the volumes on which a copy has begun. As a standby has another volume, a failover ends the replication.
@@ -33,7 +33,7 @@ type UpgradeFaults struct {
 	LockHolder string
 	// BusyTable keeps the rows from being compared.
 	BusyTable bool
-	// IncompleteBackups refuses each restore like one of a moment within a copy.
+	// IncompleteBackups makes every restore exit with services.CopyIncomplete.
 	IncompleteBackups bool
 	// Slow is a script that takes 5 seconds.
 	Slow services.Script

@@ -23,7 +23,7 @@ type BeginDataRollback struct {
 	// Keep is as in Rollback.
 	Keep   []string
 	Points []cluster.DataPoint
-	// Runs are the rollback's.
+	// Runs are the runs of release commands that the rollback undoes or restores.
 	Runs []cluster.RunRef `cbor:",omitempty"`
 }
 
@@ -83,7 +83,7 @@ func servesCurrent(s *cluster.State, app *cluster.App, a *cluster.Allocation) bo
 		a.Observed.State == cluster.AllocationHealthy
 }
 
-// keepServedData rules out a revert at the index at which a gets requests, because that would hide their writes.
+// keepServedData disables the revert as soon as the replica a gets requests, because a revert would hide their writes.
 func keepServedData(d *cluster.Draft, a *cluster.Allocation) {
 	app := d.State().LookupApp(a.App)
 	if app == nil || !app.DataRollback.Active() {
@@ -177,7 +177,7 @@ func (c AdvanceDataRollback) apply(d *cluster.Draft) (Outcome, error) {
 	case c.Failure != "":
 		c.fail(d, r)
 	case r.Phase == cluster.DataRestoring:
-		for _, swap := range r.Swaps { // an obstacle must cause no downtime
+		for _, swap := range r.Swaps { // check again before the app stops, so that an obstacle causes no downtime
 			_, _, obstacle := checkSwap(d, r, swap)
 			err = cmp.Or(err, obstacle)
 		}
@@ -223,7 +223,7 @@ func (c AdvanceDataRollback) fail(d *cluster.Draft, r *cluster.DataRollback) {
 func endDataRollback(b By, d *cluster.Draft, name cluster.AppName, r *cluster.DataRollback) {
 	for _, swap := range r.Swaps {
 		resume(b, d, d.State().AppWithID(swap.Point.Database), swap.Resumes)
-		if r.Deployment != "" && !r.Reverted { // a reverted undo can be retried
+		if r.Deployment != "" && !r.Reverted { // after a revert, the point stays, so that the user can try again
 			forgetPoint(d, name, swap.Replaces)
 		}
 	}

@@ -93,7 +93,7 @@ type AdvanceTask struct {
 	Data cluster.Secret
 	// Checkpoint is stored with the step's results, and begins no attempt.
 	Checkpoint []byte `cbor:",omitempty"`
-	// Discard removes a task that was refused, so that bad input displaces no result.
+	// Discard removes a task that was refused, so that bad input does not push a real result out of the history.
 	Discard bool `cbor:",omitempty"`
 }
 

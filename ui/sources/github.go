@@ -49,7 +49,7 @@ func registerGitHubApp(ctx context.Context, v *web.Visit) (*web.View, error) {
 	return page, nil
 }
 
-// fromGitHub handles GitHub's redirect. It needs no form key, because the state is bound to the session.
+// fromGitHub handles GitHub's redirect. It needs no CSRF token, because the state parameter is bound to the session.
 func (h handler) fromGitHub(w http.ResponseWriter, r *http.Request) {
 	v, err := h.Authenticate(r)
 	if err == nil {

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Host is what a zone has for the addresses of one name. Wildcards that only cover the name do not count.
+// Host summarizes the address records of exactly one name. Wildcards that match the name are ignored.
 type Host struct {
 	// IPs are the values of its A and AAAA records, sorted.
 	IPs []netip.Addr
