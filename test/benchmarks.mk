@@ -35,6 +35,10 @@ bench-push: build ## git push to live for 6 apps, beside docker build and run; d
 	@scripts/images newnode newpython newjava go rust
 	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 60m -run 'BenchPush/^($(APPS))$$' -v ./test/e2e
 
+bench-memory: build ## the smallest server that builds each of those apps; deletes Docker's build cache; APPS=PATTERN selects some; needs micromamba
+	@scripts/images newnode newpython newjava go rust
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 60m -run 'BenchFirstBuildMemory/^($(APPS))$$' -v ./test/e2e
+
 bench-many: build ## the part of bench-deploy with 100 static sites on a small host
 	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,bench -count=1 -timeout 20m -run BenchDeployMany -v ./test/e2e
 

@@ -104,7 +104,7 @@ faults: build ## long drills: load, crashes, partitions, full disks; DRILLS=PATT
 	@scripts/host peers
 	scripts/faults '$(DRILLS)'
 
-vm: build ## paas as systemd's service in a virtual machine: limits of builds, kill, reboot, installation, upgrade; ACCEL=kvm is quicker
+vm: build ## paas as systemd's service in a virtual machine: limits of builds, kill, reboot, installation, upgrade, 512 MB; ACCEL=kvm is quicker
 	@scripts/host packages qemu-system-x86 mmdebstrap e2fsprogs busybox-static iproute2 openssh-client
 	@scripts/images busybox
 	scripts/vm

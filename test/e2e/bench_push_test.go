@@ -24,13 +24,16 @@ import (
 // pushColumns are the deployments that the benchmark measures.
 var pushColumns = []string{"First deployment", "One line changed", "One dependency added"}
 
+// pushApps returns the names of the archives in testdata/pushbench.
+func pushApps() []string { return []string{"next", "express", "django", "spring", "go", "rust"} }
+
 // TestBenchPush prints the time from git push to the first response of the new version, next to that of docker build
 // and docker run. It deletes the engine's build cache. PAAS_BENCH_DOCKER names a docker command that builds with BuildKit,
 // if the one on the path cannot.
 func TestBenchPush(t *testing.T) {
 	var rows []string
 	logs := make([]float64, len(pushColumns))
-	for _, name := range []string{"next", "express", "django", "spring", "go", "rust"} {
+	for _, name := range pushApps() {
 		t.Run(name, func(t *testing.T) {
 			row := "| " + name
 			for i, r := range newPushApp(t, name).measure() {

@@ -22,14 +22,37 @@ process.on('SIGTERM', () => server.close(() => process.exit()))
 `
 
 // newSmallHost returns a server that has 2 GiB for paas, Docker and all containers, and the source of leakyServer.
-func newSmallHost(t *testing.T) (f *fleet, dir string) {
-	t.Setenv("TESTBED_MEMORY", "2G")
-	f, dir = newFleet(t, plan{kind: "small", servers: 1, flags: []string{"--host-memory", "2G"}}), t.TempDir()
+func newSmallHost(t *testing.T) (f *fleet, dir string) { return newHostOfSize(t, "2G", "2G") }
+
+// newHostOfSize is newSmallHost for a server that has total memory, of which the kernel and other services leave usable.
+func newHostOfSize(t *testing.T, total, usable string) (f *fleet, dir string) {
+	t.Setenv("TESTBED_MEMORY", usable)
+	f, dir = newFleet(t, plan{kind: "small", servers: 1, flags: []string{"--host-memory", total}}), t.TempDir()
 	f.httpsAddr = f.members[0].addr + ":443"
 	f.loadImage("node:20-slim")
 	f.write(dir, "Dockerfile", "FROM node:20-slim\nCOPY server.js /\nCMD [\"node\", \"/server.js\"]\n")
 	f.write(dir, "server.js", leakyServer)
 	return f, dir
+}
+
+// In a virtual machine with 512 MB, Linux reports 469 MiB, and 391 MiB are available next to Debian and Docker; see scripts/vm-small.
+func TestFaultTheSmallestServerRunsAnAppWithItsDatabase(t *testing.T) {
+	f, dir := newHostOfSize(t, "469M", "390M")
+	f.loadImage("postgres:17-trixie")
+	f.must(dir, "databases", "create", "postgres", "db", "--version", "17", "--plan", "tiny")
+	f.must(dir, "apps", "create", "blog", "--no-remote")
+	f.must(dir, "links", "add", "blog", "db")
+	f.must(dir, "deploy", ".", "-a", "blog")
+	visitors := f.load("https://blog.localhost/", "ok", 20)
+	f.must(dir, "databases", "console", "db", "--", "-c", "create table posts as select n, md5(n::text) from generate_series(1, 500000) n")
+	f.must(dir, "databases", "backup", "db")
+	f.write(dir, "server.js", strings.Replace(leakyServer, "'ok'", "'ok, again'", 1))
+	f.must(dir, "deploy", ".", "-a", "blog")
+	f.serves("https://blog.localhost/", "again")
+	t.Logf("%d requests\n%s", visitors.stop(t), f.told("nodes"))
+	if events := f.told("events", "--all"); strings.Contains(events, "out of memory") || strings.Contains(events, "exited") {
+		t.Errorf("a process was killed:\n%s", events)
+	}
 }
 
 func TestFaultManyAppsOnASmallHost(t *testing.T) {
