@@ -227,3 +227,6 @@ func (h *logHistory) wantExact(from *Replicator, moment time.Time) {
 		h.t.Fatalf("until %v, the spans are %v, want %v", moment, until.Summary().Spans, want)
 	}
 }
+
+// awaitListing passes the time after which a bucket lists all of its changes.
+func (h *logHistory) awaitListing() { time.Sleep(listDelay) }

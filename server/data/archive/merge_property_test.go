@@ -27,11 +27,11 @@ func TestMergingChangesNoRestoreDespiteCrashesBranchesAndReaders(t *testing.T) {
 				[]func(){h.write, h.crash, h.restoreWhileMerging, h.backUp, h.passHours}[h.choose("step", 5)]()
 			}
 			h.alone = false
-			time.Sleep(listDelay)
+			h.awaitListing()
 			h.lead(0)
 			h.passHours()
 			h.must(h.maintain())
-			time.Sleep(listDelay)
+			h.awaitListing()
 			for _, from := range []*Replicator{h.Replicator, h.recovered()} {
 				got, want := from.Summary(), h.written.Summary()
 				if !slices.Equal(got.Spans, want.Spans) || got.Broken != want.Broken || got.GapEnd != want.GapEnd || got.Log != want.Log {
