@@ -38,7 +38,7 @@ func (t *TrafficRules) validateSignIn() error {
 		return err
 	}
 	return Invalid("except", "the exception %s would have no effect", t.Except[0]).Because("sign-in is not turned on").
-		WithFix("add sign_in = true to the file, or set both", "paas traffic set --sign-in --except %s", t.Except[0])
+		WithFix("turn it on too (in a file, with sign_in = true)", "paas traffic set --sign-in --except %s", t.Except[0])
 }
 
 // RouteSignIn is all that a router needs to admit an app's visitors without asking a server. It is immutable.

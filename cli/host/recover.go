@@ -95,6 +95,7 @@ func restoreBackup(ctx context.Context, in *command.Invocation) error {
 			o.Notef("Deploy each one: git push paas main, or paas deploy -a APP\n")
 		}
 		o.Notef("The backup has no volume data; existing data on the nodes is reused.\n")
+		o.Notef("Earlier backups of databases and volumes are available only if they are in a bucket.\n")
 	})
 }
 

@@ -132,7 +132,7 @@ func (r trafficRule) read(in *command.Invocation) error {
 	case *api.ChangeTraffic:
 		word := in.String(r.name)
 		if word != "on" && word != "off" {
-			return cluster.Invalid("cache", "invalid --cache value").Because("expected on or off")
+			return cluster.Invalid("cache", "cache %s is not valid", cluster.Quote(word)).Because("expected on or off")
 		}
 		field.Cache, field.CacheAll = new(word == "on"), new(word == "on")
 	}

@@ -66,7 +66,7 @@ func denylistVerb(name, summary string, changeOf func(*api.Denied) api.ChangeTra
 // withAgentFix gives the error about a denied address the command for a user agent.
 func withAgentFix(err error, line string) error {
 	if e, ok := errors.AsType[*cluster.Error](err); ok && e.AllFixes().OfferFlag("deny") {
-		return e.WithFix("write it like 192.0.2.7 or 192.0.2.0/24; for a user agent", "%s", line)
+		return e.WithFix("write an address like 192.0.2.7 or 192.0.2.0/24, and a path like /wp-admin; for a user agent", "%s", line)
 	}
 	return err
 }
