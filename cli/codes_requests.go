@@ -87,8 +87,8 @@ var requestCodes = []codeHelp{
 	{"throttled busy",
 		"Too many wrong tokens, passwords or codes were sent from one IP address, or too many attempts ran concurrently.",
 		"Wait a minute, then retry with the correct credentials."},
-	{"timeout", "--timeout expired, or the server did not finish the request in time. A deployment continues, but a " +
-		"data copy is cancelled.",
+	{"timeout", "--timeout expired, or the server did not finish the request in time. A rollout that has started continues, but a " +
+		"build or a data copy is cancelled.",
 		"The error message explains how to check on it."},
 	{"interrupted cancelled",
 		"The operation, or the wait for it, was interrupted by Ctrl-C, a closed connection, or `paas deployments cancel`.",

@@ -205,7 +205,7 @@ func BaseFlags() []cli.Flag {
 		&cli.BoolFlag{Name: "json", Usage: "print JSON (NDJSON for streams)", EnvVars: nil},
 		&cli.StringFlag{Name: "color", Usage: "`WHEN`: use color: auto, always or never", Value: "auto"},
 		&cli.BoolFlag{Name: "quiet", Aliases: []string{"q"}, Usage: "hide headers, hints and progress"},
-		&cli.BoolFlag{Name: "no-input", Usage: "fail instead of prompting"},
+		&cli.BoolFlag{Name: "no-input", Usage: "never prompt, as in a script"},
 		&cli.BoolFlag{Name: "help", Aliases: []string{"h"}, Usage: "show this help"},
 	}
 }
@@ -232,8 +232,8 @@ func WaitFlags(own ...cli.Flag) []cli.Flag {
 	return append(own,
 		&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "return without waiting for completion"},
 		&cli.DurationFlag{Name: "timeout",
-			Usage: "`DURATION`: stop waiting after this time, such as 5m (exit 8); a deployment continues, a data " +
-				"copy is rolled back"},
+			Usage: "`DURATION`: stop waiting after this time, such as 5m (exit 8); a rollout continues, but a build or " +
+				"a data copy is cancelled"},
 		&cli.StringFlag{Name: "progress", Usage: "`FORMAT`: progress output: auto, tty, plain or json (PAAS_PROGRESS)", Value: "auto"},
 		VerboseFlag(),
 	)
