@@ -47,7 +47,7 @@ func partsOf(f cluster.Fix) []Part {
 func withPage(f cluster.Fix) []Part {
 	link, ok := pageOf(f.Line())
 	switch {
-	case !ok || f.Text == "for example": // a page is no example of a value
+	case !ok:
 		return []Part{{Text: f.String()}}
 	case f.Details:
 		return []Part{{Text: f.Before("see ")}, link}
