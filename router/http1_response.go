@@ -23,7 +23,7 @@ func (s *http1Conn) relay(a reply) bool {
 			return s.broken(a)
 		}
 	}
-	if !s.r.admitStream(&s.ex, a.Head()) {
+	if !s.r.admitStream(&s.ex, a.Head(), s) {
 		s.end(a, false)
 		return s.refuse(failConnections)
 	}

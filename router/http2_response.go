@@ -20,7 +20,7 @@ func (st *stream) relay(a reply, method []byte) bool {
 			return ok && st.refuse(f)
 		}
 	}
-	if !st.conn.r.admitStream(&st.ex, a.Head()) {
+	if !st.conn.r.admitStream(&st.ex, a.Head(), st) {
 		st.refuse(failConnections)
 		return false
 	}

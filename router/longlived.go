@@ -61,10 +61,11 @@ func (r *Router) connectionLimit(l *appLoad) int64 {
 
 // admitStream counts an event stream that only its response reveals. The app has already acted on the request, so beyond
 // the budget it is refused only if requests are short of room too.
-func (r *Router) admitStream(ex *exchange, h *wire.Head) bool {
+func (r *Router) admitStream(ex *exchange, h *wire.Head, client interface{ Abort() }) bool {
 	if h.Length >= 0 && !h.Chunked || ex.longLived != nil || !bytes.HasPrefix(h.Get("content-type"), []byte(eventStreamType)) {
 		return true
 	}
+	r.watchAccess(ex, client)
 	_, held := r.holdOpen(ex)
 	ex.exceeded = ""
 	return held || ex.app.requestsInFlight() <= int64(r.limits.InFlight/2)

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/net/http2"
 )
 
-// recheckInterval is the longest time for which an open request outlasts its visitor's access.
+// recheckInterval is how often an open request is checked against this router's table.
 const recheckInterval = time.Minute
 
 // recheck ends an exchange, such as a WebSocket, that sign-in would no longer admit.
@@ -20,7 +20,14 @@ type recheck struct {
 // startRecheck watches an admitted exchange until it finishes. That includes the long-lived connections of open apps,
 // whose sign-in may be turned on later.
 func (r *Router) startRecheck(ex *exchange, client interface{ Abort() }) {
-	if ex.visitor == nil && ex.longLived == nil {
+	if ex.visitor != nil || ex.longLived != nil {
+		r.watchAccess(ex, client)
+	}
+}
+
+// watchAccess checks an exchange in each recheckInterval. A second call does nothing.
+func (r *Router) watchAccess(ex *exchange, client interface{ Abort() }) {
+	if ex.recheck != nil {
 		return
 	}
 	path, _, _ := strings.Cut(ex.target(), "?")
@@ -55,7 +62,7 @@ func (r *Router) stillAdmits(ex *exchange, path string) bool {
 	}
 }
 
-// stop returns when c no longer uses its exchange.
+// stop cancels the timer and waits for a running check, so that the exchange can be reused.
 func (c *recheck) stop() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

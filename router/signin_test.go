@@ -146,6 +146,17 @@ func TestTurningSignInOnClosesAnonymousWebSockets(t *testing.T) {
 	})
 }
 
+func TestTurningSignInOnClosesAStreamThatOnlyItsResponseReveals(t *testing.T) {
+	withRules(t, cluster.TrafficRules{}, func(t *testing.T, b *bubble, c *http.Client) {
+		stream, began := getResponse(t, c, "https://a.localhost/events?pause=30m"), time.Now()
+		synctest.Wait()
+		b.r.SetTable(tableOf(9, withSignIn(b.r.Table().Routes[0], "a")))
+		if _, err := io.ReadAll(stream.Body); err == nil || time.Since(began) > recheckInterval+10*time.Second {
+			t.Errorf("the stream ended after %v: %v", time.Since(began), err)
+		}
+	})
+}
+
 func TestSignInSurvivesARestartAndClosesOlderRouters(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	rt := withSignIn(routeTo("a.localhost", dead("a-1")), "a", "t-1")
