@@ -1,8 +1,11 @@
 package cli
 
 import (
+	"cmp"
+	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -29,6 +32,39 @@ func TestRollbackAsksAboutARelease(t *testing.T) {
 	}
 	if _, err := deploy.RollbackTarget(t.Context(), in, 9); cluster.KindOf(err) != cluster.KindNotFound {
 		t.Errorf("a version that there is not: %v", err)
+	}
+}
+
+// The API lists only the newest 15 releases by default.
+func TestRollbackFindsItsTargetBehindManyFailedReleases(t *testing.T) {
+	var releases []cluster.Release
+	for version := cluster.ReleaseVersion(20); version > 0; version-- {
+		state := cluster.ReleaseFailed
+		if version <= 2 {
+			state = cluster.ReleaseSucceeded
+		}
+		releases = append(releases, cluster.Release{App: "blog", Version: version, State: state})
+	}
+	h, err := fakeHandler()
+	if err != nil {
+		t.Fatal(err)
+	}
+	mux := http.NewServeMux()
+	mux.Handle("/", h)
+	mux.HandleFunc("/v1/apps/blog/releases", func(w http.ResponseWriter, r *http.Request) {
+		limit, _ := strconv.Atoi(r.FormValue("limit")) // it may be absent
+		w.Header().Set("Content-Type", rest.JSONType)
+		_ = json.NewEncoder(w).Encode(releases[:min(len(releases), cmp.Or(limit, 15))]) // the client notices a failure
+	})
+	srv := httptest.NewServer(mux)
+	defer srv.Close()
+	c, err := (&command.Target{Server: srv.URL, Token: fakeToken}).Client("dev")
+	if err != nil {
+		t.Fatal(err)
+	}
+	in := &command.Invocation{Program: &command.Program{}, Client: c, App: "blog"}
+	if rel, err := deploy.RollbackTarget(t.Context(), in, 0); err != nil || rel.Version != 1 {
+		t.Errorf("the target is %v, %v; want v1", rel, err)
 	}
 }
 

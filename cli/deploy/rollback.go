@@ -38,9 +38,9 @@ func RollbackVerb() *command.Verb {
 			"that were set by command.\n\n" +
 			"--again deploys a failed release with the variables that it had, and --port, --memory and --env change\n" +
 			"it. To keep the variables that were set since, use: paas deployments retry\n\n" +
-			"--with-data also restores the data from before the next release command, migration service or image\n" +
-			"update. The last two can include volumes. VERSION then defaults to the release before the latest of\n" +
-			"them. The newer data is kept, and the printed command brings it back.",
+			"--with-data also restores the data from before the first release command, migration service or image\n" +
+			"update after VERSION. It can restore volumes only for the last two. VERSION then defaults to the release\n" +
+			"before the latest such change. The newer data is kept, and the printed command brings it back.",
 		Examples: []string{"paas rollback", "paas rollback v7 --yes",
 			"paas rollback v7 --keep-config", "paas rollback --with-data --dry-run"}}
 }
@@ -140,7 +140,8 @@ func confirmRollback(ctx context.Context, in *command.Invocation, request api.Ro
 }
 
 // shownOf returns what the confirmation of a rollback is limited to. An answer at a prompt covers only this preview. A script
-// may wait for a deployment that is ahead of it: --confirm then covers the printed effects, and --yes all that need no name.
+// may be queued behind another deployment. So --confirm accepts newer releases, but no new risky effects, and --yes accepts
+// anything that does not need --confirm.
 func shownOf(in *command.Invocation, p *api.Preview, request api.Rollback) *api.Shown {
 	shown := p.Shown()
 	switch {
@@ -152,8 +153,11 @@ func shownOf(in *command.Invocation, p *api.Preview, request api.Rollback) *api.
 	return shown
 }
 
-// RollbackTarget returns the release to, or without one the newest earlier release that became healthy, which is also
-// the server's rule.
+// allReleases is the API's highest limit for a list of releases.
+const allReleases = 1000
+
+// RollbackTarget returns the release with the version to. If that is 0, it returns the newest successful release before the
+// current one, which is also the server's rule.
 func RollbackTarget(ctx context.Context, in *command.Invocation, to cluster.ReleaseVersion) (*cluster.Release, error) {
 	if to > 0 {
 		r, err := in.Client.Release(ctx, in.App, to)
@@ -167,7 +171,7 @@ func RollbackTarget(ctx context.Context, in *command.Invocation, to cluster.Rele
 	if err != nil {
 		return nil, err
 	}
-	list, err := in.Client.Releases(ctx, in.App, 0)
+	list, err := in.Client.Releases(ctx, in.App, allReleases)
 	if err != nil {
 		return nil, err
 	}
