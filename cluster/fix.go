@@ -75,6 +75,12 @@ func (f Fix) Before(clause string) string {
 	return f.Text + "; " + clause
 }
 
+// exampleText is the Text of a fix whose command only shows a valid value.
+const exampleText = "for example"
+
+// IsExample reports whether the command of f only shows a valid value, so that no page can stand in for it.
+func (f Fix) IsExample() bool { return f.Text == exampleText }
+
 // CommandLine is the meaning of a fix's command. A test of package cli compares it with the CLI's parser.
 type CommandLine struct {
 	// Unit has the values of --app and --project, which may be placeholders.

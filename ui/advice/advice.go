@@ -38,6 +38,8 @@ func partsOf(f cluster.Fix) []Part {
 		return nil
 	case len(f.Flags) > 0:
 		return []Part{{Text: withFields(f)}}
+	case f.IsExample():
+		return []Part{{Text: f.String()}}
 	case f.Command != "":
 		return withPage(f)
 	}

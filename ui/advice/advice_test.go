@@ -30,6 +30,7 @@ func TestFixesNamePagesAndFields(t *testing.T) {
 	}{
 		{see("fix it", "paas events -a shop"), "fix it; see [the Audit log page](/events)"},
 		{run("detach it", "paas volumes detach data -a shop"), "detach it: open [the Volumes page](/apps/shop/volumes)"},
+		{run("for example", "paas traffic block /wp-admin"), "for example: paas traffic block /wp-admin"},
 		{run("to resume it", "paas databases fail-over db --resume"), "to resume it: open [the database's Plan page](/apps/db/plan)"},
 		{see("", "paas source -p my_shop"), "see [the project's Source page](/projects/my_shop/source)"},
 		{see("", "paas logs -a ../x"), "see the Logs page"},

@@ -10,6 +10,9 @@ import (
 // fixes, it names the page instead. Any other message stays as it is.
 func Text(message string, fixes cluster.Fixes) string {
 	for _, f := range fixes.Commands() {
+		if f.IsExample() {
+			continue
+		}
 		f.Text = "" // the message may be capitalized, or have a prefix
 		if before, ok := strings.CutSuffix(message, f.String()); ok {
 			return before + Plain(withPage(f))
