@@ -25,7 +25,7 @@ func (c BuildChange) Apply(b cluster.BuildSettings) cluster.BuildSettings {
 }
 
 // DeploySettings change how an app is built and how its web process runs, together with a deployment. Later deployments
-// keep them. Zero fields keep their values.
+// keep them. A nil or zero field leaves the app's setting unchanged.
 type DeploySettings struct {
 	BuildChange
 	Port        int    `json:"port,omitempty"`
@@ -33,7 +33,7 @@ type DeploySettings struct {
 	CheckPath   string `json:"check_path,omitempty" doc:"The path of an HTTP health check"`
 }
 
-// Web returns the manual settings of the web process with s.
+// Web returns before with the port, memory and check of s. They are for the web process, or for the worker of a worker app.
 func (s DeploySettings) Web(before cluster.ManualSettings) cluster.ManualSettings {
 	m := cluster.ManualSettings{Port: s.Port, MemoryBytes: s.MemoryBytes}
 	if s.CheckPath != "" {

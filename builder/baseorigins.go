@@ -23,7 +23,7 @@ type baseOrigins struct {
 	mu   sync.Mutex // guards the file
 }
 
-// baseOrigin describes the image that had a name at the last build.
+// baseOrigin records which image a name referred to at the last build, and whether it was local.
 type baseOrigin struct {
 	ID    string `json:"id"`
 	Local bool   `json:"local"`
@@ -77,12 +77,13 @@ func (o *baseOrigins) read() (map[string]baseOrigin, error) {
 		err = json.Unmarshal(data, &all)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("read the origins of base images from %s: %w", o.file, err)
+		return nil, fmt.Errorf("read the origins of base images from %s (delete it if it is damaged): %w", o.file, err)
 	}
 	return all, nil
 }
 
-// isLocalBase reports whether the engine's image for ref was built or loaded here. It must precede each build on it.
+// isLocalBase reports whether the engine's image for ref was built or loaded here. Call it before each build that uses
+// the image, because containerd reports it as pulled afterwards.
 func (b *Builder) isLocalBase(ctx context.Context, ref string, image detect.ImageFacts) (bool, error) {
 	ask := func() (bool, error) {
 		o, told, err := b.engine.originOf(ctx, ref)

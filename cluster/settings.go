@@ -27,9 +27,9 @@ type Settings struct {
 	FeatureLevel int `json:"feature_level"`
 	// BackedUpAt is the time of the newest backup; zero without one.
 	BackedUpAt time.Time `json:"backed_up_at,omitzero"`
-	// BackupKey outlasts the events; see State.BackupKeyStatus.
+	// BackupKey records whether the key has been read, because the event that says so is eventually dropped; see State.BackupKeyStatus.
 	BackupKey KeyStatus `json:"backup_key,omitempty"`
-	// Survived lists the kinds of which the cluster could once lose any one without harm, sorted.
+	// Survived lists, sorted, the failures (one node, one zone) that the cluster has at some time been able to tolerate.
 	Survived []LossKind `json:"survived,omitempty"`
 
 	// OldDomains are earlier base domains. Their names are served like those of Domain.

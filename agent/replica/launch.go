@@ -101,7 +101,7 @@ func (r *replica) fetch(ctx, live context.Context) (happening, []string) {
 		r.obs.ContainerID = ""
 		r.obs.Reason = "cannot fetch image: " + oneLine(err.Error())
 		if errors.Is(err, engine.ErrNoImage) {
-			r.obs.Reason = "its image is not in the registry (it was not in the backup): push or deploy the app again"
+			r.obs.Reason = "its image is not in the registry, as after a restore without images: push or deploy the app again"
 		}
 		return imageImpossible, nil
 	}
@@ -164,7 +164,8 @@ func (r *replica) launch(ctx, live context.Context) (happening, []string) {
 }
 
 // findImage returns ErrNoImage if the image of s is missing. Without volumes it trusts the cache, because Create reports
-// a missing image too. With volumes, that would be after fence has stopped their previous user.
+// a missing image too. With volumes it asks the engine, so that fence does not stop their previous user for a container
+// that cannot be created.
 func (r *replica) findImage(ctx context.Context, s engine.Spec) error {
 	if len(s.Assignment.Mounts) == 0 {
 		_, err := r.runtime.Images.Config(ctx, s.Image)
@@ -184,7 +185,7 @@ func (r *replica) imageError(live context.Context, err error) (happening, []stri
 	return r.retry(live, "look for image", err)
 }
 
-// refused records that a container did not start. Waiting for a missing volume counts as one failure.
+// refused records that a container did not start. Repeated failures for the same missing volume count only once.
 func (r *replica) refused(c engine.Container, err error) happening {
 	reason := "cannot start: " + oneLine(r.maskReferences(err.Error()))
 	if errors.Is(err, engine.ErrNoVolume) {
@@ -304,7 +305,7 @@ func (r *replica) preserve(ctx context.Context, id string) {
 	}
 }
 
-// tail is the evidence: the last lines that a container printed.
+// tail returns a container's last log lines, for the report of its failure.
 func (r *replica) tail(ctx context.Context, id string) []string {
 	var out []string
 	size := 0
@@ -323,8 +324,8 @@ func (r *replica) exitedAs(ctx context.Context, c engine.Container) (happening, 
 	ran := c.FinishedAt.Sub(c.StartedAt)
 	r.obs.ContainerID, r.obs.StartedAt = c.ID, c.StartedAt.UTC()
 	r.obs.ExitCode = c.ExitCode
-	starved := c.OOM || r.oom.Load() // a process of it, at some time
-	r.obs.OOM, r.obs.Symptom = starved && c.ExitCode == exitKilled, cluster.Symptom{OutOfMemory: starved}
+	hadOOMKill := c.OOM || r.oom.Load() // some process was killed, not necessarily the main one
+	r.obs.OOM, r.obs.Symptom = hadOOMKill && c.ExitCode == exitKilled, cluster.Symptom{OutOfMemory: hadOOMKill}
 	// A container that is found dead needs no comparison of times, which a clock step during boot would mislead.
 	killed, seen := r.killed.Load(), r.phase != phasePending && r.watched.saw(c.FinishedAt)
 	final := !r.served && !r.assignment().Process.Container.RestartPolicy().Restarts(c.ExitCode)
@@ -336,7 +337,7 @@ func (r *replica) exitedAs(ctx context.Context, c engine.Container) (happening, 
 		r.obs.Reason, r.obs.OOM, r.obs.Symptom, r.outside = eviction, true, cluster.Symptom{Evicted: true}, false
 	case r.obs.OOM:
 		r.obs.Reason = fmt.Sprintf("ran out of memory (limit %d MiB) after %s", r.assignment().Process.MemoryBytes>>20, format.Uptime(ran))
-	case starved:
+	case hadOOMKill:
 		r.obs.Reason += fmt.Sprintf("; one of its processes had run out of memory (limit %d MiB)", r.assignment().Process.MemoryBytes>>20)
 	case killed:
 		r.obs.Reason += ", stopped outside paas"

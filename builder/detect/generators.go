@@ -11,7 +11,8 @@ import (
 // Generator is a program that makes a static site.
 type Generator string
 
-// The generators of MethodSite. Jekyll with a Gemfile is a Ruby app, and those in JavaScript are Node apps.
+// The generators of MethodSite. A Jekyll site with a Gemfile is built as a Ruby app instead, and a site with a JavaScript
+// generator as a Node app.
 const (
 	Hugo   Generator = "Hugo"
 	Jekyll Generator = "Jekyll"

@@ -47,8 +47,8 @@ func ConfigVerb() *command.Verb {
 				Examples: []string{"paas config get DATABASE_URL"}},
 			{Name: "export", Summary: "print all environment variables in .env format",
 				Needs: command.NeedsApp, Projects: true, Run: exportConfig,
-				About: "A shell or paas config import can read the output back without loss. The export is recorded as an\n" +
-					"event.",
+				About: "A shell or paas config import reads each value back exactly. References to other variables are exported\n" +
+					"as their results, so set those again with := after an import. The export is recorded as an event.",
 				Examples: []string{"paas config export > .env", "eval \"$(paas config export -a blog)\"",
 					"paas config export --json"}},
 			{Name: "import", Summary: "set environment variables from a .env file", Args: "FILE", Takes: command.One,

@@ -29,7 +29,8 @@ func DomainsVerb() *command.Verb {
 			{Name: "add", Summary: "add a domain, or one of its paths, to an app", Args: "DOMAIN", Takes: command.One,
 				Needs: command.NeedsApp, Changes: true, Run: addDomain, Flags: domainFlags(),
 				About: "With --port, requests go to that port of the web replicas, over HTTP/1.1. The health check does not\n" +
-					"cover it. APP-PORT under the apps' domain is available for this. Add a domain again to change its port or its\n" +
+					"cover it. For such a port, you can also use the name APP-PORT under the apps' domain.\n" +
+					"Add a domain again to change its port or its\n" +
 					"redirect; without --redirect it serves the app again. Cached responses stay until they expire or are purged.\n\n" +
 					"With a path, as in shop.example.com/api, the app gets only the requests for that path and those below it.\n" +
 					"The longest path wins. You need the developer role in all apps on the domain, because they share cookies.",

@@ -216,7 +216,7 @@ var metrics = []Metric{
 	{Servers, "gauge", "Number of voting servers"},
 	{ServersUp, "gauge", "Number of voting servers that are up"},
 	{FloatingHeld, "gauge", "1 if a router holds the floating address, else 0"},
-	{RedundancyLost, "gauge", "1 if the cluster could once lose any node or zone (label loss) and no longer can; 0 while it can"},
+	{RedundancyLost, "gauge", "1 if the cluster used to survive the loss of any one node or zone (label loss) and no longer would, else 0"},
 
 	{StoreSeries, "gauge", "Series in the memory of a server's metrics store"},
 	{StoreSeriesLimit, "gauge", "Series that fit in the memory of a server's metrics store"},

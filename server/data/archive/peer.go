@@ -47,7 +47,7 @@ func (f Folder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// servePack ends a pack at a bad sector, so that the reader sees a damaged file instead of a broken connection.
+// servePack sends only the bytes before a disk error, so that the reader sees a damaged file instead of a broken connection.
 func servePack(w http.ResponseWriter, name string) error {
 	content, err := os.ReadFile(name)
 	if err != nil && !errors.Is(err, syscall.EIO) {
