@@ -26,11 +26,13 @@ var differingKeys = map[string]string{
 var tuningRE = cluster.Pattern(`^net\.(core\.|ipv4\.(tcp_|ip_local_port_range|ip_unprivileged_port_start)|ipv6\.conf\.\w+\.disable_ipv6)|^vm\.`)
 
 func isPrivateResolver(text string) bool {
-	address, _ := netip.ParseAddr(text) // the zero value is not global
-	return text != "127.0.0.11" && (address.IsPrivate() || !address.IsGlobalUnicast() || strings.HasPrefix(text, "100."))
+	address, _ := netip.ParseAddr(text)              // the zero value is not global
+	shared := netip.MustParsePrefix("100.64.0.0/10") // RFC 6598; Tailscale uses it
+	return text != "127.0.0.11" && (address.IsPrivate() || !address.IsGlobalUnicast() || shared.Contains(address))
 }
 
-// reviewIgnored handles a key without effect: it is refused if that can hurt, and noted if it can be noticed.
+// reviewIgnored handles a key that paas does not implement. It refuses one that the service may depend on, and notes one
+// that only changes its behavior. Projects from before cluster.ComposeStrictKeys only get notes.
 func (s *service) reviewIgnored(key string) {
 	switch {
 	case among(silentKeys, key), among(namespaceKeys, key):
