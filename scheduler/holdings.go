@@ -32,7 +32,7 @@ func (h Holdings) Reattachments(s *cluster.State) (out []Reattachment) {
 		own, err := s.Node(v.Node)
 		if err == nil && own.State != cluster.NodeDown {
 			i := ref.Find(h[v.Node])
-			if i >= 0 && !v.Written && used(h[v.Node][i]) && s.HolderOf(v) == nil { // a holder's agent reports it
+			if i >= 0 && !v.Written && used(h[v.Node][i]) && s.HolderOf(v) == nil { // if a replica uses the volume, its agent reports the write
 				out = append(out, Reattachment{v, v.Node, true})
 			}
 			continue

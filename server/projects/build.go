@@ -46,8 +46,8 @@ func (p *pass) buildOptions(s *service) (_ *builder.Service, digest string, err 
 	return o, digest, nil
 }
 
-// storedDigest returns the form of a build's digest that a release keeps. The client's hash covers the arguments, so a
-// reader of the state could test guesses of them. A server below cluster.LevelOrigins would rebuild for a keyed one.
+// storedDigest returns the form of a build's digest that a release keeps. It is a MAC, because a plain hash would let a reader of the state guess secret build arguments.
+// It stays plain below cluster.LevelOrigins, where a server would take the MAC for a change, and rebuild.
 func (p *pass) storedDigest(digest string) string {
 	if digest == "" || !p.st.Supports(cluster.LevelOrigins) {
 		return digest
@@ -57,7 +57,8 @@ func (p *pass) storedDigest(digest string) string {
 	return fmt.Sprintf("%x", mac.Sum(nil))
 }
 
-// builtFrom reports whether a release has the build with one of the digests. Older releases store it without a key.
+// builtFrom reports whether a release was built from the source with one of the digests. Older releases store the plain
+// digest instead of its MAC.
 func (p *pass) builtFrom(r *cluster.Release, digest, former string) bool {
 	matches := func(d string) bool { return r.SourceDigest == d || r.SourceDigest == p.storedDigest(d) }
 	return matches(digest) || former != "" && matches(former)

@@ -72,7 +72,8 @@ func parseURL(text string) (c connection, ok bool) {
 	return c, !strings.Contains(c.url+c.host+c.user+c.password+c.name+c.sslMode, "\x00") // no environment can hold it
 }
 
-// address returns the variables that choose the database and the login. Those without a value only belong to the group.
+// address returns the variables that choose the database and the login. Empty ones, such as PGSERVICE, are
+// never set; they are listed so that Own finds them.
 func (g Group) address(c connection) map[string]string {
 	switch g {
 	case Postgres:

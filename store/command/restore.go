@@ -8,13 +8,14 @@ import (
 	"paas/cluster"
 )
 
-// Restore returns the state with which node continues from a backup of s.
+// Restore turns s, the state in a backup, into the state with which node starts as the only server.
 func Restore(s *cluster.State, node cluster.NodeID) *cluster.State {
 	s = withoutRunningTasks(withoutDataRollbacks(s))
 	return withNewSequence(withoutUpgrade(withoutCopies(withUnconfirmedPairs(withoutServers(withoutRuns(s), node)))), node)
 }
 
-// ReplaceVolume puts next in the place of old, in the draft of a restored state. The data of old becomes an orphan.
+// ReplaceVolume replaces the record old with next in a restored state. What nodes still have of old becomes an orphan, so
+// that no replica starts on outdated data.
 func ReplaceVolume(d *cluster.Draft, old *cluster.Volume, next cluster.Volume) {
 	if known := d.State().VolumeByID(next.App, next.ID); known != nil { // the backup was made during the copy, or before an undo
 		dropHolders(d, known)
@@ -27,7 +28,8 @@ func ReplaceVolume(d *cluster.Draft, old *cluster.Volume, next cluster.Volume) {
 	succeedVolume(d, old, next.ID)
 }
 
-// UnusedVolumeID returns an ID that neither the original of a restored state nor another restore has reached.
+// UnusedVolumeID returns an ID that no node has. It skips those that the original cluster, or another restore of its backup,
+// may have issued.
 func UnusedVolumeID(d *cluster.Draft, now time.Time) cluster.VolumeID {
 	const unused = 1_000_000_000
 	d.SkipSequence(d.State().Sequence() + unused + uint64(now.UnixMilli())%unused)
@@ -112,7 +114,8 @@ func withoutServers(s *cluster.State, node cluster.NodeID) *cluster.State {
 	return d.State()
 }
 
-// withUnconfirmedPairs keeps the leader from acting on roles that may have changed since the backup.
+// withUnconfirmedPairs marks each database with a standby as unconfirmed, because a failover may have swapped primary and
+// standby since the backup.
 func withUnconfirmedPairs(s *cluster.State) *cluster.State {
 	d := s.Draft(s.Index())
 	for found := range s.Apps() {

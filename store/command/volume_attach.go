@@ -26,7 +26,7 @@ type AttachVolume struct {
 func (c AttachVolume) apply(d *cluster.Draft) (Outcome, error) {
 	out, err := c.attach(d)
 	if v, missing := d.State().Volume(c.App, c.Name); err == nil && missing == nil {
-		// The user has chosen this data for the path, such as a restored backup, and a rollback keeps it.
+		// Earlier releases get this volume for the path too, so that a rollback does not bring back the previous one.
 		replaceRecordedMounts(d, cmp.Or(c.Guest, c.App), v.ID, func(m cluster.ServiceMount) bool { return m.Path == c.Path })
 	}
 	return out, err
@@ -206,7 +206,7 @@ func renew(d *cluster.Draft, app cluster.App, t cluster.ProcessType) {
 	app.Generation[t]++
 	for found := range d.State().ReplicasOf(app.Name) {
 		if a := *found; a.Type == t && a.Finished() && a.Generation+1 == app.Generation[t] {
-			a.Generation++ // a seed must not run again on restored data
+			a.Generation++ // a finished replica, which may load initial data, must not run again
 			d.PutAllocation(a)
 		}
 	}
