@@ -8,12 +8,14 @@ import (
 	"errors"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/chromedp/chromedp"
 
 	"paas/internal/testutil/browser"
+	"paas/internal/wait"
 )
 
 // tab is a page in the distribution's Chromium.
@@ -73,6 +75,26 @@ func (b *tab) press(text string) {
 	b.do(10*time.Second, chromedp.Click(`//*[self::button or self::a][contains(normalize-space(.), "`+text+`")]`))
 }
 
+// keepKilling kills the replicas of an app until release is called. After a single kill, a replica is down for only a moment, and a
+// page on a busy machine may load the state before and the state after that.
+func keepKilling(h *host, app string) (release func()) {
+	ctx, cancel := context.WithCancel(h.t.Context())
+	var killer sync.WaitGroup
+	killer.Go(func() {
+		for ctx.Err() == nil {
+			ids, _, _ := h.run(h.home, "", "docker", "ps", "-q", "--filter", "label=paas.app="+app, "--filter", "label=paas.cluster="+h.cluster())
+			for id := range strings.FieldsSeq(ids) {
+				h.run(h.home, "", "docker", "kill", id)
+			}
+			_ = wait.Sleep(ctx, 500*time.Millisecond) // the loop checks ctx
+		}
+	})
+	return func() {
+		cancel()
+		killer.Wait()
+	}
+}
+
 // TestDashboard is the first hour with the dashboard: from the printed address to the end of
 // the session, in a real browser.
 func TestDashboard(t *testing.T) {
@@ -109,10 +131,10 @@ func TestDashboard(t *testing.T) {
 	}
 
 	t.Run("a replica that ends shows at once", func(t *testing.T) {
-		ids, _, _ := h.run(h.home, "", "docker", "ps", "-q", "--filter", "label=paas.app=shop", "--filter",
-			"label=paas.cluster="+h.cluster())
-		h.run(h.home, "", "docker", "kill", strings.Fields(ids)[0])
+		release := keepKilling(h, "shop")
+		defer release()
 		b.do(10*time.Second, chromedp.WaitReady(chromedp.CSS("#replicas .st.bad")))
+		release()
 		b.do(60*time.Second, chromedp.WaitReady(chromedp.CSS("#replicas .st.ok")))
 	})
 
