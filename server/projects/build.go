@@ -46,8 +46,9 @@ func (p *pass) buildOptions(s *service) (_ *builder.Service, digest string, err 
 	return o, digest, nil
 }
 
-// storedDigest returns the form of a build's digest that a release keeps. It is a MAC, because a plain hash would let a reader of the state guess secret build arguments.
-// It stays plain below cluster.LevelOrigins, where a server would take the MAC for a change, and rebuild.
+// storedDigest returns the form of a build's digest that a release keeps. It is a MAC, because a plain hash would let a
+// reader of the state guess secret build arguments. It stays plain below cluster.LevelOrigins, where a server would take
+// the MAC for a change, and rebuild.
 func (p *pass) storedDigest(digest string) string {
 	if digest == "" || !p.st.Supports(cluster.LevelOrigins) {
 		return digest

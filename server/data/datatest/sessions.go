@@ -43,7 +43,8 @@ func (c *Cluster) nodeWithID(id cluster.NodeID) *Node {
 }
 
 func (c *Cluster) sessionOf(id cluster.NodeID) (s session, err error) {
-	if s.node = c.nodeWithID(id); s.node != nil {
+	s.node = c.nodeWithID(id)
+	if s.node != nil {
 		s.node.locked(func() { s.ended = s.node.session })
 	}
 	if s.ended == nil {

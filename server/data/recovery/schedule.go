@@ -182,7 +182,8 @@ func (m *Manager) save(ctx context.Context, repository statebackup.Repository, p
 		return err
 	}
 	by, mark := control.Platform(), fingerprint(st)
-	if lacks = cmp.Or(m.addParts(ctx, w, st), lacks); lacks != nil {
+	lacks = cmp.Or(m.addParts(ctx, w, st), lacks)
+	if lacks != nil {
 		if mark = partialBackup + mark; mark == p.newest.Fingerprint && time.Since(p.newest.At).Abs() < statebackup.Every {
 			return lacks
 		}
