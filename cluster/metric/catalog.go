@@ -145,7 +145,7 @@ var metrics = []Metric{
 	{InstanceOOMKills, "counter", "Processes of a replica killed for running out of memory"},
 	{InstanceRestarts, "counter", "Restarts of a replica after it exited"},
 	{InstanceOutOfMemory, "gauge", "1 if a replica last exited because it ran out of memory, else 0"},
-	{InstanceHung, "gauge", "1 if a replica accepts requests without responding; absent if it never did"},
+	{InstanceHung, "gauge", "1 if a replica accepts requests without responding; absent if that has never happened"},
 	{InstanceHangRestart, "gauge", "When a replica was last restarted because it did not respond"},
 	{InstanceDiskRead, "counter", "Bytes read from disk by a replica"},
 	{InstanceDiskWritten, "counter", "Bytes written to disk by a replica"},
