@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -21,11 +22,11 @@ type framework struct {
 	fallback  bool
 	start     string // of a server, if there is no start script
 	adapter   string // a missing package that the build needs to produce a server
-	replaced  string // an adapter in the app's config that may build no server for Node
+	replaced  string // the SvelteKit adapter in the app's config that the build replaces with adapter-node
 	env       string // of the build, such as "A=1 "
 	finish    string // a command that completes the build's output for the server
 	serverEnv string // variables that the server needs, whichever command starts it
-	manual    bool   // apps of other frameworks use it for their documentation
+	docsTool  bool   // apps of other frameworks use it for their documentation
 	bundler   bool   // servers also use it, for their assets
 }
 
@@ -45,13 +46,13 @@ var frameworks = []framework{
 	{dependency: "astro", name: "Astro", build: "astro build", output: "dist"},
 	{dependency: "gatsby", name: "Gatsby", build: "gatsby build", output: "public"},
 	{dependency: "@docusaurus/core", name: "Docusaurus", build: "docusaurus build", output: "build"},
-	{dependency: "vitepress", name: "VitePress", build: "vitepress build docs", output: "docs/.vitepress/dist", manual: true},
+	{dependency: "vitepress", name: "VitePress", build: "vitepress build docs", output: "docs/.vitepress/dist", docsTool: true},
 	{dependency: "@11ty/eleventy", name: "Eleventy", build: "eleventy", output: "_site"},
 	{dependency: "react-scripts", name: "Create React App", build: "react-scripts build", output: "build", fallback: true},
 	{dependency: "@angular/core", name: "Angular", build: "ng build", output: "dist", fallback: true},
 	{dependency: "@vue/cli-service", name: "Vue CLI", build: "vue-cli-service build", output: "dist", fallback: true},
 	{dependency: "expo", name: "Expo", build: "expo export -p web", output: "dist", fallback: true},
-	{dependency: "storybook", name: "Storybook", build: "storybook build", output: "storybook-static", manual: true},
+	{dependency: "storybook", name: "Storybook", build: "storybook build", output: "storybook-static", docsTool: true},
 	{dependency: "vite", name: "Vite", build: "vite build", output: "dist", fallback: true, bundler: true},
 	{dependency: "parcel", name: "Parcel", build: "parcel build", output: "dist", fallback: true, bundler: true},
 	{dependency: "webpack", name: "webpack", build: "webpack --mode production", output: "dist", fallback: true, bundler: true},
@@ -75,10 +76,12 @@ var (
 	exportedNextRE = cluster.Pattern(`\boutput\s*:\s*['"]export['"]`)
 	standaloneRE   = cluster.Pattern(`\boutput\s*:\s*['"]standalone['"]`)
 	noServerRE     = cluster.Pattern(`\bssr\s*:\s*false\b`)
-	lineCommentRE  = cluster.Pattern(`(?m)^\s*//.*$`)
+	// commentRE matches a comment in JavaScript. Its first group matches the strings and escapes in which none begins.
+	commentRE = cluster.Pattern(`("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|\x60(?:\\.|[^\x60\\])*\x60|\\.)|//.*|/\*(?s:.*?)\*/`)
 )
 
-// frameworkOf returns an app's framework, adjusted by the app's settings.
+// frameworkOf returns an app's framework, adjusted by the app's settings. A documentation tool is chosen only if the
+// build script runs it, or if the app has no other framework and no server.
 func frameworkOf(src source, p packageJSON) (f framework, ok bool) {
 	server := p.hasServer()
 	build := strings.Join(p.commandsOf(p.Scripts["build"]), "; ")
@@ -86,7 +89,7 @@ func frameworkOf(src source, p packageJSON) (f framework, ok bool) {
 	for _, c := range frameworks {
 		switch {
 		case !p.has(c.dependency) || c.bundler && server:
-		case !c.manual || !another || strings.Contains(build, c.dependency):
+		case !c.docsTool || !another || strings.Contains(build, c.dependency):
 			return c.configured(src, p), true
 		case !ok && !server:
 			f, ok = c.configured(src, p), true
@@ -99,7 +102,7 @@ func frameworkOf(src source, p packageJSON) (f framework, ok bool) {
 func (s source) config(name string) string {
 	for _, ending := range []string{".js", ".mjs", ".ts", ".mts", ".cjs", ".cts"} {
 		if text := s.text(name + ending); text != "" {
-			return lineCommentRE().ReplaceAllString(text, "")
+			return commentRE().ReplaceAllString(text, "$1")
 		}
 	}
 	return ""
@@ -108,6 +111,10 @@ func (s source) config(name string) string {
 // configured returns f adjusted by the framework's config files.
 func (f framework) configured(src source, p packageJSON) framework {
 	config := src.config
+	outputFlag := ""
+	if m := outDirFlagRE().FindStringSubmatch(p.Scripts["build"]); m != nil {
+		outputFlag = m[1]
+	}
 	switch f.dependency {
 	case "next":
 		text := config("next.config")
@@ -149,10 +156,11 @@ func (f framework) configured(src source, p packageJSON) framework {
 	case "vite":
 		f.output = outputIn(config("vite.config"), f.output)
 	case "@angular/core":
-		f.output = angularOutput(src.text("angular.json"))
+		f.output = angularOutput(src.text("angular.json"), outputFlag)
+		return f
 	}
-	if m := outDirFlagRE().FindStringSubmatch(p.Scripts["build"]); m != nil && f.output != "" {
-		f.output = m[1]
+	if outputFlag != "" && f.output != "" {
+		f.output = outputFlag
 	}
 	return f
 }
@@ -182,8 +190,9 @@ func outputIn(text, usual string) string {
 	return unknownOutput // vite's root is elsewhere, so search for the folder after the build
 }
 
-// angularOutput reads the output folder of the first project of angular.json.
-func angularOutput(text string) string {
+// angularOutput returns the output folder of the only project in angular.json. The value of --output-path, if it is not
+// empty, replaces the project's outputPath.
+func angularOutput(text, outputFlag string) string {
 	var workspace struct {
 		Projects map[string]struct {
 			Architect map[string]struct {
@@ -195,17 +204,19 @@ func angularOutput(text string) string {
 		}
 	}
 	if json.Unmarshal([]byte(text), &workspace) != nil || len(workspace.Projects) != 1 {
-		return unknownOutput
+		return cmp.Or(outputFlag, unknownOutput)
 	}
 	for name, project := range workspace.Projects {
 		build := project.Architect["build"]
 		dir, paths := "dist/"+name, struct{ Base, Browser *string }{}
-		if json.Unmarshal(build.Options.OutputPath, &dir) != nil &&
+		if outputFlag != "" {
+			dir = outputFlag
+		} else if json.Unmarshal(build.Options.OutputPath, &dir) != nil &&
 			json.Unmarshal(build.Options.OutputPath, &paths) == nil && paths.Base != nil {
 			dir = *paths.Base
 		}
 		switch {
-		case strings.HasSuffix(build.Builder, ":browser"):
+		case strings.HasSuffix(build.Builder, ":browser"), outputFlag != "" && !strings.HasSuffix(build.Builder, ":application"):
 			return dir
 		case paths.Browser != nil:
 			return path.Join(dir, *paths.Browser)

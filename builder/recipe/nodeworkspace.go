@@ -96,7 +96,7 @@ func isDeployable(root source, dir string, p packageJSON) bool {
 	case f.bundler:
 		return detect.Exists(src, "index.html")
 	}
-	return known && !f.manual && p.Exports == nil && p.Main == ""
+	return known && !f.docsTool && p.Exports == nil && p.Main == ""
 }
 
 // buildDependencies returns the commands that build the packages on which the app depends, from the workspace's root.
