@@ -19,7 +19,7 @@ func (s *eventService) ListEvents(ctx context.Context, q api.EventQuery) (p pagi
 	if err != nil {
 		return p, err
 	}
-	sees := sight(ctx, q.App)
+	sees := eventFilter(ctx, q.App)
 	var visible []*cluster.Event
 	for e := range st.EventsSince(0) {
 		if sees(st, e) {
@@ -37,14 +37,14 @@ func (s *eventService) ListEvents(ctx context.Context, q api.EventQuery) (p pagi
 
 // FollowEvents implements api.EventService.
 func (s *eventService) FollowEvents(ctx context.Context, app cluster.AppName, since uint64, send func(cluster.Event) error) error {
-	sees := sight(ctx, app)
-	if gap, ok := lost(s.Store.State(), since); ok {
-		if err := send(gap); err != nil {
-			return err
-		}
-	}
+	sees := eventFilter(ctx, app)
 	for {
 		st := s.Store.State()
+		if gap, ok := gapAfter(st, since); ok { // a slow reader can fall behind at any time
+			if err := send(gap); err != nil {
+				return err
+			}
+		}
 		for e := range st.EventsSince(since) {
 			since = e.Index
 			if !sees(st, e) {
@@ -61,25 +61,28 @@ func (s *eventService) FollowEvents(ctx context.Context, app cluster.AppName, si
 	}
 }
 
-// lost tells of events after since that are not kept any more. The oldest kept
-// one follows what was dropped only if the audit is full.
-func lost(st *cluster.State, since uint64) (cluster.Event, bool) {
+// gapAfter returns a "gap" event if events after the index since may have been dropped. Events are dropped only once the
+// state holds KeptEvents, and the oldest one may be the last of several with its index.
+func gapAfter(st *cluster.State, since uint64) (cluster.Event, bool) {
 	n, oldest := 0, cluster.Event{}
 	for e := range st.EventsSince(0) {
+		if e.Index <= since {
+			return cluster.Event{}, false
+		}
 		if n == 0 {
 			oldest = *e
 		}
 		n++
 	}
-	if since == 0 || n < cluster.KeptEvents || oldest.Index <= since+1 {
+	if since == 0 || n < cluster.KeptEvents {
 		return cluster.Event{}, false
 	}
 	return cluster.Event{Index: since, At: oldest.At, Actor: "paas", Action: "gap",
 		Text: "older events are no longer stored"}, true
 }
 
-// sight says which events the caller asked for and may see.
-func sight(ctx context.Context, app cluster.AppName) func(*cluster.State, *cluster.Event) bool {
+// eventFilter returns a function that reports whether the caller has asked for an event, and may see it.
+func eventFilter(ctx context.Context, app cluster.AppName) func(*cluster.State, *cluster.Event) bool {
 	actor := rest.ActorFrom(ctx)
 	everywhere := actor.May(cluster.RoleViewer, "")
 	return func(st *cluster.State, e *cluster.Event) bool {
@@ -87,7 +90,7 @@ func sight(ctx context.Context, app cluster.AppName) func(*cluster.State, *clust
 	}
 }
 
-// inherited reports whether e belongs to an earlier app of the same name, which an older server did not tell apart.
+// inherited reports whether e belongs to a destroyed app of the same name. Older servers left such events under the name.
 func inherited(st *cluster.State, e *cluster.Event) bool {
 	app, err := st.App(e.App)
 	return err == nil && e.At.Before(app.CreatedAt)
