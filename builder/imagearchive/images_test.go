@@ -89,6 +89,14 @@ func TestATruncatedArchiveIsRefused(t *testing.T) {
 	}
 }
 
+func TestDamagedCompressedDataIsRefused(t *testing.T) {
+	packed := imagearchivetest.Gzip(imagearchivetest.Tar(imagearchivetest.Legacy(web)))
+	packed[10] = 0xff // the first block, after gzip's header, gets a reserved type
+	if err := Decompress(io.Discard, bytes.NewReader(packed)); !cluster.HasCode(err, "image_archive") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func FuzzScan(f *testing.F) {
 	f.Add(imagearchivetest.Tar(imagearchivetest.Legacy(web, worker)))
 	f.Add(imagearchivetest.Tar(imagearchivetest.OCI(web, webARM)))

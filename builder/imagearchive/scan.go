@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bufio"
 	"bytes"
+	"compress/flate"
 	"compress/gzip"
 	"context"
 	"errors"
@@ -15,7 +16,7 @@ import (
 )
 
 const (
-	// MaxBytes limits an archive after decompression, and so it does all layers of an image.
+	// MaxBytes limits the uncompressed size of an archive, and also that of all layers of an image.
 	MaxBytes = 64 << 30
 	// maxEntries, maxNameBytes and maxDocumentBytes bound the memory of Scan.
 	maxEntries       = 20_000
@@ -41,12 +42,13 @@ func Refused(format string, args ...any) *cluster.Error {
 
 // describe rewords the error of a damaged input.
 func describe(err error) error {
+	_, corrupt := errors.AsType[flate.CorruptInputError](err)
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, io.EOF):
 		return Refused("it is truncated")
 	case errors.Is(err, tar.ErrHeader):
 		return Refused("it is damaged, or is neither a tar nor a gzipped tar")
-	case errors.Is(err, gzip.ErrChecksum), errors.Is(err, gzip.ErrHeader):
+	case errors.Is(err, gzip.ErrChecksum), errors.Is(err, gzip.ErrHeader), corrupt:
 		return Refused("its compressed data is damaged")
 	}
 	return err
@@ -75,7 +77,8 @@ func Decompress(to io.Writer, from io.Reader) error {
 
 func tooLarge() error { return Refused("it is larger than %s", format.Bytes(MaxBytes)) }
 
-// input counts the bytes of a tar. It has no regular end, which tar.Reader would take for the end marker.
+// input counts the bytes of a tar. It turns io.EOF into io.ErrUnexpectedEOF, because tar.Reader would otherwise accept an
+// archive that is truncated between two entries.
 type input struct {
 	from   io.Reader
 	offset int64
