@@ -132,7 +132,7 @@ func (d *Deployer) resume(ctx context.Context, o orphan, resume ResumeFunc) (err
 	if err := d.awaitTurn(ctx, r, o.App, o.ticket); err != nil {
 		return err
 	}
-	s, err := d.newSession(ctx, r, o.App, func() { d.queue.leave(o.App, o.ticket) })
+	s, err := d.newSession(ctx, r, o.App, func() { d.queue.leave(o.App, o.ticket) }, d.CheckRoom)
 	if err != nil {
 		return err
 	}

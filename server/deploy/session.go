@@ -37,24 +37,35 @@ type Session struct {
 	done    chan struct{} // closed by End
 }
 
-// Begin waits for the app's turn. The caller must call End.
+// Begin waits for the app's turn. It refuses while the disk is too full for a build. The caller must call End.
 func (d *Deployer) Begin(ctx context.Context, r *control.Report, name cluster.AppName) (*Session, error) {
+	return d.begin(ctx, r, name, d.CheckRoom)
+}
+
+// BeginWithoutBuild is Begin for a release of a stored image, which a full disk does not prevent.
+func (d *Deployer) BeginWithoutBuild(ctx context.Context, r *control.Report, name cluster.AppName) (*Session, error) {
+	return d.begin(ctx, r, name, func() error { return nil })
+}
+
+func (d *Deployer) begin(ctx context.Context, r *control.Report, name cluster.AppName, checkRoom func() error) (*Session, error) {
 	_, _, err := d.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	if err := d.CheckRoom(); err != nil {
+	if err := checkRoom(); err != nil {
 		return nil, err
 	}
 	leave, err := d.Turn(ctx, r, name, "a deployment by "+d.By(ctx).Actor)
 	if err != nil {
 		return nil, err
 	}
-	return d.newSession(ctx, r, name, leave)
+	return d.newSession(ctx, r, name, leave, checkRoom)
 }
 
 // newSession returns the session of a caller that has the app's turn. It calls leave if there is an error.
-func (d *Deployer) newSession(ctx context.Context, r *control.Report, name cluster.AppName, leave func()) (*Session, error) {
+func (d *Deployer) newSession(
+	ctx context.Context, r *control.Report, name cluster.AppName, leave func(), checkRoom func() error,
+) (*Session, error) {
 	term, _ := d.CurrentTerm()
 	if term == nil {
 		leave()
@@ -62,7 +73,7 @@ func (d *Deployer) newSession(ctx context.Context, r *control.Report, name clust
 	}
 	st, app, err := d.FindApp(ctx, name) // the app or the disk space may have gone meanwhile
 	if err == nil {
-		err = d.CheckRoom()
+		err = checkRoom()
 	}
 	if err != nil {
 		leave()

@@ -36,7 +36,11 @@ func (s *service) Promote(ctx context.Context, to cluster.AppName, in api.Promot
 		return nil, err // fail before waiting for the app's turn
 	}
 	r := control.NewReport(send)
-	session, err := s.Begin(ctx, r, to)
+	begin := s.BeginWithoutBuild
+	if in.Rehearse != "" { // a rehearsal copies databases
+		begin = s.Begin
+	}
+	session, err := begin(ctx, r, to)
 	if err != nil {
 		return s.Finish(ctx, r, to, nil, err)
 	}

@@ -48,6 +48,10 @@ func TestFullDiskRefusesBuildsWithTheNumberAndHeals(t *testing.T) {
 			!strings.Contains(err.Error(), "/var/lib/paas") {
 			t.Errorf("deploy on a full disk: got %v", err)
 		}
+		h.CreateApp("production")
+		if _, err := h.Client.Promote(t.Context(), "production", api.Promote{From: "blog"}, nil); err != nil {
+			t.Errorf("a promotion needs no build, but got %v", err)
+		}
 		s, err := h.Client.Status(t.Context())
 		if err != nil || len(s.LowSpace) != 1 || s.LowSpace[0].Node != "node-1" || s.LowSpace[0].Level != cluster.SpaceFull {
 			t.Errorf("status: got %+v, %v", s, err)
