@@ -215,8 +215,11 @@ func (f *fake) CancelDeployment(context.Context, cluster.AppName, cluster.Deploy
 }
 
 // Rebuild knows an app that nothing changes for, and one whose source is gone.
-func (f *fake) Rebuild(_ context.Context, app cluster.AppName, _ api.Rebuild,
+func (f *fake) Rebuild(_ context.Context, app cluster.AppName, in api.Rebuild,
 	report func(api.Progress)) (*api.DeployResult, error) {
+	if !in.Since.IsZero() && !in.Since.Equal(born) {
+		return nil, errors.New("since is not a time of the server")
+	}
 	switch app {
 	case "still":
 		return &api.DeployResult{App: app, Build: "b-8"}, nil

@@ -34,10 +34,11 @@ func Rebuild(ctx context.Context, in *command.Invocation) error {
 		return rebuildAll(ctx, in)
 	}
 	began := time.Now()
-	res, err := rebuildApp(ctx, in, time.Time{})
+	d, err := rebuildApp(ctx, in, new(time.Time))
 	if err != nil {
 		return err
 	}
+	res := d.Result
 	if res != nil && res.Release == 0 && !in.Out.JSON && !in.JSONStream() {
 		in.Out.Done("%s is up to date: the new image is identical  %s", in.App,
 			in.Out.OutStyle.Dim(format.Elapsed(time.Since(began))))
@@ -46,21 +47,29 @@ func Rebuild(ctx context.Context, in *command.Invocation) error {
 	return in.Report(res, time.Since(began))
 }
 
-// rebuildApp rebuilds the app on base images that were checked for updates after since.
-func rebuildApp(ctx context.Context, in *command.Invocation, since time.Time) (*api.DeployResult, error) {
+// rebuildApp rebuilds the app on base images that were checked for updates after since. If since is zero, all are checked,
+// and since becomes the time at which the server began. This machine's clock may differ from the server's.
+func rebuildApp(ctx context.Context, in *command.Invocation, since *time.Time) (*Rollout, error) {
 	d := &Rollout{Invocation: in}
+	request := api.Rebuild{Since: *since, Latest: in.Bool("latest")}
 	err := in.Follow(ctx, d.Leave, func(ctx context.Context, report func(api.Progress)) error {
 		return d.Run(ctx, report, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
-			return in.Client.Rebuild(ctx, in.App, api.Rebuild{Since: since, Latest: in.Bool("latest")}, report)
+			return in.Client.Rebuild(ctx, in.App, request, func(p api.Progress) {
+				if since.IsZero() {
+					*since = p.At
+				}
+				report(p)
+			})
 		})
 	})
-	return d.Result, err
+	return d, err
 }
 
 // rebuildResult is the outcome of "rebuild --all" for one app.
 type rebuildResult struct {
-	App     cluster.AppName        `json:"app"`
-	State   string                 `json:"state"` // "rebuilt", "begun" with --detach, "unchanged", "failed", "empty" without a release
+	App cluster.AppName `json:"app"`
+	// State is "rebuilt", "unchanged", "failed", "empty" without a release, or "begun" if the rollout continues.
+	State   string                 `json:"state"`
 	Release cluster.ReleaseVersion `json:"release,omitempty"`
 	Error   *rest.Problem          `json:"error,omitempty"`
 }
@@ -76,7 +85,7 @@ func rebuildAll(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	in.Header()
-	began, all, end := time.Now(), []rebuildResult{}, error(nil)
+	since, all, end := time.Time{}, []rebuildResult{}, error(nil)
 	for _, app := range apps {
 		if app.Current == 0 {
 			all = append(all, rebuildResult{App: app.Name, State: "empty"})
@@ -84,7 +93,7 @@ func rebuildAll(ctx context.Context, in *command.Invocation) error {
 		}
 		in.App = app.Name
 		in.Out.Notef("%s\n", in.Out.ErrStyle.Bold(string(app.Name)))
-		one, err := rebuildNext(ctx, in, began)
+		one, err := rebuildNext(ctx, in, &since)
 		all = append(all, one)
 		if err != nil {
 			end = display.ExitStatus(display.ExitFailed)
@@ -104,22 +113,30 @@ func rebuildAll(ctx context.Context, in *command.Invocation) error {
 }
 
 // rebuildNext rebuilds one app for --all. It both prints and returns the error.
-func rebuildNext(ctx context.Context, in *command.Invocation, since time.Time) (rebuildResult, error) {
-	res, err := rebuildApp(ctx, in, since)
-	one := rebuildResult{App: in.App, State: "unchanged"}
+func rebuildNext(ctx context.Context, in *command.Invocation, since *time.Time) (rebuildResult, error) {
+	d, err := rebuildApp(ctx, in, since)
+	if err != nil && !in.Out.JSON && !in.JSONStream() {
+		in.Out.Show(err)
+	}
+	return rebuildResultOf(d, in.Bool("detach"), err), err
+}
+
+// rebuildResultOf returns the outcome of a rebuild that has returned err.
+func rebuildResultOf(d *Rollout, detached bool, err error) rebuildResult {
+	one := rebuildResult{App: d.App, State: "unchanged"}
 	switch {
 	case err != nil:
-		if !in.Out.JSON && !in.JSONStream() {
-			in.Out.Show(err)
-		}
 		one.State, one.Error = "failed", display.Problem(display.AsError(err))
-	case res != nil && res.Release != 0:
-		one.State, one.Release = "rebuilt", res.Release
-		if in.Bool("detach") {
+		if _, stopped := display.StoppedWaiting(err); stopped && d.Begun != nil {
+			one.State, one.Release = "begun", d.Begun.Release
+		}
+	case d.Result != nil && d.Result.Release != 0:
+		one.State, one.Release = "rebuilt", d.Result.Release
+		if detached {
 			one.State = "begun"
 		}
 	}
-	return one, err
+	return one
 }
 
 // printRebuilt prints the outcome for each app.

@@ -110,6 +110,12 @@ func TimedOut(after time.Duration, message, hint string) error {
 		Because("timed out after %s", after).WithHint(hint), Code: ExitTimeout}
 }
 
+// StoppedWaiting returns the error of Interrupted or TimedOut in err. After those, the work may continue.
+func StoppedWaiting(err error) (*CodedError, bool) {
+	coded, ok := errors.AsType[*CodedError](err)
+	return coded, ok && (coded.Code == ExitInterrupted || coded.Code == ExitTimeout)
+}
+
 // Show prints err's log, message, cause and hint on stderr. With --json it also prints the problem object on stdout.
 func (o *Output) Show(err error) {
 	var s ExitStatus

@@ -2,7 +2,6 @@ package storage
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -32,8 +31,8 @@ func takeUpgradeStep(ctx context.Context, in *command.Invocation, s service, wis
 			report(p)
 		})
 	})
-	left, ok := errors.AsType[*display.CodedError](err)
-	if !ok || left.Code != display.ExitInterrupted && left.Code != display.ExitTimeout {
+	left, ok := display.StoppedWaiting(err)
+	if !ok {
 		return err
 	}
 	ctx = context.WithoutCancel(ctx)
