@@ -38,7 +38,8 @@ const (
 // ErrBackupKey is returned when a backup's first chunk does not open: the
 // passphrase is wrong or the file was changed.
 var ErrBackupKey = cluster.Invalid("passphrase", "the backup cannot be decrypted").
-	Because("the passphrase is wrong or the file is corrupt")
+	Because("the passphrase is wrong or the file is corrupt").
+	WithHint("use the passphrase with which this backup was created")
 
 // EncryptBackup returns a writer whose plaintext arrives at w encrypted with
 // pass. Close ends the stream; without it the backup is refused as truncated. It

@@ -237,7 +237,7 @@ func (g *gate) identify(r *http.Request) (Actor, error) {
 	}
 	bearer := credential(r)
 	if bearer == "" {
-		return Actor{}, challenge("the request has no token")
+		return Actor{}, challenge("the request has no Authorization header with a bearer token")
 	}
 	actor, err := g.authenticate(r.Context(), bearer)
 	if cluster.KindOf(err) != cluster.KindUnauthenticated {

@@ -47,7 +47,7 @@ func listBuilds(ctx context.Context, in *command.Invocation) error {
 			if b.Failure != "" {
 				note = b.Failure
 			}
-			rows = append(rows, []string{string(b.ID), buildStateCell(o, &b), b.Method, shortHash(b.Commit),
+			rows = append(rows, []string{string(b.ID), buildStateCell(o, &b), methodCell(o, &b), shortHash(b.Commit),
 				format.Elapsed(b.Duration(time.Now())), display.Ago(b.CreatedAt), o.Cause(b.Excerpt, note), baseText(b.Bases)})
 		}
 		if len(rows) == 0 {
@@ -72,6 +72,14 @@ func baseText(bases []cluster.Base) string {
 		text += fmt.Sprintf(" +%d", more)
 	}
 	return format.OneLine(text)
+}
+
+// methodCell fills the gap of a build that has failed before its method was known. Scripts get an empty field.
+func methodCell(o *display.Output, b *cluster.Build) string {
+	if b.Method == "" && o.OutTTY {
+		return "-"
+	}
+	return b.Method
 }
 
 // buildStateCell shows the queue only on a terminal, because scripts wait while a build is "running".

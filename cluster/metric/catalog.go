@@ -213,8 +213,8 @@ var metrics = []Metric{
 	{BackupFailed, "gauge", "1 if the last scheduled backup of the cluster state failed, else 0"},
 	{RaftLeader, "gauge", "1 on the leader, else 0"},
 	{RaftIndex, "counter", "Raft log entries applied by the leader"},
-	{Servers, "gauge", "Number of voting servers"},
-	{ServersUp, "gauge", "Number of voting servers that are up"},
+	{Servers, "gauge", "Number of servers, including those that are still joining"},
+	{ServersUp, "gauge", "Number of servers that are up"},
 	{FloatingHeld, "gauge", "1 if a router holds the floating address, else 0"},
 	{RedundancyLost, "gauge", "1 if the cluster used to survive the loss of any one node or zone (label loss) and no longer would, else 0"},
 

@@ -74,8 +74,9 @@ func (b *budget) keep(roots []*yaml.Node) bool {
 }
 
 func (b *budget) fits(total yamlfile.Size, services int) bool {
-	return b.require(total.Values <= b.maxValues && total.Bytes <= b.maxBytes && services <= b.maxServices,
-		"the limit is %d services, %d values and %d MiB, with aliases and extends expanded", b.maxServices, b.maxValues, b.maxBytes>>20)
+	return b.require(services <= b.maxServices, "the files define more than %d services, including inactive ones", b.maxServices) &&
+		b.require(total.Values <= b.maxValues && total.Bytes <= b.maxBytes,
+			"the limit is %d values and %d MiB, with aliases and extends expanded", b.maxValues, b.maxBytes>>20)
 }
 
 // interpolate counts the variables of a text, in linear time.

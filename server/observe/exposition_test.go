@@ -29,7 +29,7 @@ paas_node_up{node="a \"b\"",zone="z"} 1
 # TYPE paas_router_request_duration_seconds histogram
 paas_router_request_duration_seconds_bucket{app="blog",le="0.1"} 2
 paas_router_request_duration_seconds_count{app="blog"} 2.5
-# HELP paas_servers Number of voting servers
+# HELP paas_servers Number of servers, including those that are still joining
 # TYPE paas_servers gauge
 paas_servers 3
 `
