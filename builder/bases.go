@@ -93,7 +93,7 @@ func (j *job) vetDockerfile(ctx context.Context, text []byte) (detect.Dockerfile
 		}
 		j.triggers = append(j.triggers, facts.Triggers...)
 	}
-	return use, j.begins(ctx, use.Bases...)
+	return use, j.recordBases(ctx, use.Bases...)
 }
 
 // baseAge is how long a pulled base image serves before a build looks for a newer
@@ -126,8 +126,8 @@ func (b *Builder) miss(ref string, why *pullError) {
 	}
 }
 
-// missed returns the *pullError of ref if its last pull failed within missAge, and not before since.
-func (b *Builder) missed(ref string, now, since time.Time) error {
+// recentPullError returns the *pullError of ref if its last pull failed within missAge, and not before since.
+func (b *Builder) recentPullError(ref string, now, since time.Time) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if why, ok := b.misses[ref]; ok && now.Sub(why.at) < missAge && !why.at.Before(since) {
@@ -212,7 +212,7 @@ func (j *job) renewBase(ctx context.Context, ref string) (detect.ImageFacts, err
 		return local, err
 	}
 	if now := time.Now(); !j.b.due(ref, now, j.req.Renew) {
-		if why := j.b.missed(ref, now, j.req.Renew); why != nil && !j.req.Renew.IsZero() {
+		if why := j.b.recentPullError(ref, now, j.req.Renew); why != nil && !j.req.Renew.IsZero() {
 			j.warnStale(ref, why) // the pull was for another app of the same rebuild
 		}
 		return local, nil
@@ -247,9 +247,8 @@ func (j *job) warnStale(ref string, err error) {
 	j.warn(fmt.Sprintf("cannot pull %s; using the local image, which may be outdated (%s)", ref, why))
 }
 
-// begins notes the images that the build begins with, and writes into its log which they are: a
-// name alone means another image each month.
-func (j *job) begins(ctx context.Context, refs ...string) error {
+// recordBases records the base images of the build, and writes their digests to its log, because a tag moves.
+func (j *job) recordBases(ctx context.Context, refs ...string) error {
 	for _, ref := range refs {
 		if ref == "" || slices.ContainsFunc(j.bases, func(b cluster.Base) bool { return b.Name == ref }) {
 			continue
@@ -267,8 +266,8 @@ func (j *job) begins(ctx context.Context, refs ...string) error {
 	return nil
 }
 
-// vetImage refuses a prebuilt image that is another app's.
-func (j *job) vetImage(ref string) error {
+// refuseOtherAppsImage refuses a prebuilt image that is another app's.
+func (j *job) refuseOtherAppsImage(ref string) error {
 	own := j.b.Endpoint().Address + "/" + repositoryOf(j.req.Key)
 	if j.b.ours(ref) && !strings.HasPrefix(ref, own+"@") && !strings.HasPrefix(ref, own+":") {
 		return detect.NotYours(ref)

@@ -156,7 +156,7 @@ func (j *job) fetchStageImages(ctx context.Context, text string) error {
 		if err := j.fetchOnce(ctx, ref); err != nil {
 			return err
 		}
-		if err := j.begins(ctx, ref); err != nil {
+		if err := j.recordBases(ctx, ref); err != nil {
 			return err
 		}
 	}
@@ -197,7 +197,7 @@ func (j *job) fetchOnce(ctx context.Context, ref string) error {
 	if _, ok := j.fetched[ref]; ok {
 		return nil
 	}
-	if last, _ := errors.AsType[*pullError](j.b.missed(ref, time.Now(), j.req.Renew)); last != nil && last.failure == pullUnreachable {
+	if last, _ := errors.AsType[*pullError](j.b.recentPullError(ref, time.Now(), j.req.Renew)); last != nil && last.failure == pullUnreachable {
 		if ok, err := j.present(ctx, ref); err != nil {
 			return err
 		} else if !ok {

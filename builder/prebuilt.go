@@ -22,7 +22,7 @@ func (j *job) prebuilt(ctx context.Context, ref string) (*Result, error) {
 	if err := cluster.ValidateImageRef(ref); err != nil {
 		return nil, err
 	}
-	if err := j.vetImage(ref); err != nil {
+	if err := j.refuseOtherAppsImage(ref); err != nil {
 		return nil, err
 	}
 	began := time.Now()
@@ -41,7 +41,7 @@ func (j *job) prebuilt(ctx context.Context, ref string) (*Result, error) {
 	if j.ofAnother(facts) {
 		return nil, detect.NotYours(ref)
 	}
-	if err := j.begins(ctx, ref); err != nil {
+	if err := j.recordBases(ctx, ref); err != nil {
 		return nil, err
 	}
 	j.phases["build"] = time.Since(began)
@@ -55,7 +55,8 @@ func (j *job) prebuilt(ctx context.Context, ref string) (*Result, error) {
 
 // fetchPrebuilt returns the image that ref names now. A tag may have moved, so its registry is asked each time. The
 // engine's copy is used if it was built or loaded here. It is used with a warning if the registry is unreachable or
-// lacks the tag, or if an operator pulled it by hand and the app has no login.
+// lacks the tag, or if an operator pulled it by hand and the app has no login. With AcceptStale, it is also used after a
+// rate limit or a rejected login, and a registry that was recently unreachable is not asked. A digest is not pulled again.
 func (j *job) fetchPrebuilt(ctx context.Context, ref string) (detect.ImageFacts, error) {
 	local, err := j.localImage(ctx, ref)
 	if err != nil || local.ID == "" {
@@ -64,7 +65,7 @@ func (j *job) fetchPrebuilt(ctx context.Context, ref string) (detect.ImageFacts,
 	if pulled, err := j.b.pulled(ctx, ref, local); err != nil || !pulled || strings.Contains(ref, "@") {
 		return local, err
 	}
-	if last := j.b.missed(ref, time.Now(), j.req.Renew); j.req.AcceptStale && pullFailedWith(last, pullUnreachable) {
+	if last := j.b.recentPullError(ref, time.Now(), j.req.Renew); j.req.AcceptStale && pullFailedWith(last, pullUnreachable) {
 		j.warnStale(ref, last)
 		return local, nil
 	}

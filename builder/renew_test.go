@@ -29,7 +29,7 @@ func TestBasesArePulledDailyOrOnRenew(t *testing.T) {
 		}
 	}
 	b.miss("debian", &pullError{at: now})
-	if b.missed("debian", now.Add(time.Minute), time.Time{}) == nil || b.missed("debian", now.Add(time.Minute), now.Add(time.Second)) != nil {
+	if b.recentPullError("debian", now.Add(time.Minute), time.Time{}) == nil || b.recentPullError("debian", now.Add(time.Minute), now.Add(time.Second)) != nil {
 		t.Error("a wish has to try again what could not be pulled before it")
 	}
 }

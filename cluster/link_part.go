@@ -3,7 +3,8 @@ package cluster
 // Part names a piece of the address or the login of a database.
 type Part string
 
-// The parts of a database. PartURL and PartPort lead to the connection pool if the link uses it.
+// The parts of a database. PartURL and PartPort lead to the connection pool if the link uses it, and the direct
+// parts bypass it. PartName is the name of the database on its server.
 const (
 	PartURL        Part = "url"
 	PartDirectURL  Part = "direct_url"
@@ -40,11 +41,13 @@ func (p LinkPart) Selector() string {
 	return p.Database + "." + string(p.Part)
 }
 
-// LinkReference marks the bytes of a variable's value that a LinkPart has filled in. End is exclusive.
+// LinkReference marks the bytes of a variable's value that a LinkPart has filled in. End is exclusive. A new link,
+// a password rotation and a review app rewrite these bytes; see server/deploy/datarefs.
 type LinkReference struct {
 	To         LinkPart
 	Start, End int
 }
 
-// MaxLinkReferences limits the references in one value.
+// MaxLinkReferences limits the references in one value. A template with more is refused; in a pasted value, further ones
+// are not stored.
 const MaxLinkReferences = 32

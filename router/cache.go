@@ -38,7 +38,7 @@ func CacheDiskFor(dir string) int64 {
 // responseCache holds the router's cached responses.
 type responseCache struct {
 	store   *cache.Store
-	disk    *cache.Disk // nil without a disk cache
+	disk    *cache.Disk // write-through copies, which survive evictions and restarts; nil without a disk cache
 	flights *flights
 }
 
@@ -52,7 +52,8 @@ func newResponseCache(c *Config, log *slog.Logger) *responseCache {
 	return all
 }
 
-// runDiskCache writes cached responses to disk until ctx ends.
+// runDiskCache writes cached responses to disk until ctx ends. It first marks the apps that have responses there as
+// cacheable, so that their requests are looked up after a restart.
 func (r *Router) runDiskCache(ctx context.Context) error {
 	if r.cache.disk == nil {
 		return nil
@@ -62,7 +63,7 @@ func (r *Router) runDiskCache(ctx context.Context) error {
 		defer r.mu.Unlock()
 		for _, app := range apps {
 			if l := r.loads[app]; l != nil {
-				l.cached.shares.Store(true)
+				l.cached.cacheable.Store(true)
 			}
 		}
 	})
@@ -93,14 +94,14 @@ func (r *Router) compressedForm(e *cache.Entry) *cache.Form {
 	return f
 }
 
-// Cache returns the cache statistics of each app, sorted by name.
+// Cache returns the cache statistics of the apps that have sent a cacheable response, sorted by name.
 func (r *Router) Cache() []cluster.CacheUse {
 	sizes := r.cache.store.Sizes()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var all []cluster.CacheUse
 	for app, l := range r.loads {
-		if !l.cached.shares.Load() {
+		if !l.cached.cacheable.Load() {
 			continue
 		}
 		n := func(use cacheUse) uint64 { return l.cached.uses[use].Load() }
@@ -113,7 +114,7 @@ func (r *Router) Cache() []cluster.CacheUse {
 
 // Purge evicts an app's responses for the given paths, or all of them if paths is empty. Responses in flight are not
 // stored. It returns the number evicted from memory and from disk; the disk evicts all paths of the app.
-func (r *Router) Purge(app cluster.AppName, paths []string) (answers, copies int) {
+func (r *Router) Purge(app cluster.AppName, paths []string) (fromMemory, fromDisk int) {
 	r.mu.Lock()
 	if l := r.loads[app]; l != nil {
 		l.cached.purges.Add(1)

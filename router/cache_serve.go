@@ -27,10 +27,10 @@ const (
 
 // appCache holds the cache state and counters of an app.
 type appCache struct {
-	shares  atomic.Bool   // the app has sent a cacheable response
-	purges  atomic.Uint64 // an increment outdates the responses in flight
-	serving atomic.Int64  // requests being served without a replica
-	uses    [cachePass + 1]atomic.Uint64
+	cacheable atomic.Bool   // the app has sent a cacheable response
+	purges    atomic.Uint64 // an increment outdates the responses in flight
+	serving   atomic.Int64  // requests being served without a replica
+	uses      [cachePass + 1]atomic.Uint64
 }
 
 // String returns the value for the request log.
@@ -66,7 +66,7 @@ func (v *cacheLookup) current(edition int64) bool {
 func (r *Router) respond(ex *exchange, q *request) (reply, error) {
 	plain := q.repeats && !ex.upgrade && !ex.grpc && ex.app != nil &&
 		(string(q.method) == http.MethodGet || string(q.method) == http.MethodHead)
-	if plain && ex.app.cached.shares.Load() {
+	if plain && ex.app.cached.cacheable.Load() {
 		if v := r.newLookup(ex, q); v != nil {
 			return v.respond()
 		}
@@ -79,10 +79,10 @@ func (r *Router) respond(ex *exchange, q *request) (reply, error) {
 	switch h := a.Head(); {
 	case plain && h.Status >= 200 && cache.MayShare(h):
 		if v := r.newLookup(ex, q); v != nil {
-			ex.app.cached.shares.Store(true)
+			ex.app.cached.cacheable.Store(true)
 			return v.handleResponse(a, nil), nil
 		}
-	case !safe(q.method) && h.Status < http.StatusBadRequest && ex.app.cached.shares.Load():
+	case !safe(q.method) && h.Status < http.StatusBadRequest && ex.app.cached.cacheable.Load():
 		r.invalidate(ex, q)
 	}
 	return a, nil

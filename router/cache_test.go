@@ -558,7 +558,7 @@ func TestCacheSurvivesRestarts(t *testing.T) {
 	}
 	next := &cachedApp{running: start(t, a.store, keep)}
 	await.True(t, "the files to be found", func() bool {
-		return next.cache.disk.Files() == 1 && next.table.Load().route("a.localhost").load.cached.shares.Load()
+		return next.cache.disk.Files() == 1 && next.table.Load().route("a.localhost").load.cached.cacheable.Load()
 	})
 	if resp, body := next.ask(t, next.client(t), "/"); body != "1" ||
 		!strings.Contains(resp.Header.Get("Cache-Status"), "hit") || a.asked.Load() != 1 {
@@ -581,7 +581,7 @@ func BenchmarkCached(b *testing.B) {
 				&asked, cache.Freshness{Born: time.Now(), Fresh: time.Hour}, "Fri, 02 Jan 2026 03:04:05 GMT")
 			e.Complete(make([]byte, 1000))
 			r.cache.store.Put(cache.Scope{App: "app", Edition: 1, Policy: cache.Shared}, "https://a.localhost/", e)
-			r.loads["app"].cached.shares.Store(true)
+			r.loads["app"].cached.cacheable.Store(true)
 			run := func(n int) {
 				do(childJob{Address: r.HTTPSAddr().String(), CA: r.store.CertificatePEM(), Requests: n, HTTP2: proto == "HTTP2"})
 			}

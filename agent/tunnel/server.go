@@ -34,8 +34,8 @@ const (
 	perTunnel = 100 << 10
 )
 
-// MaxOpenFor returns the limit on open tunnels that keeps them within 1/8 of the machine's memory: 655 on 512 MB, at
-// most 16,384.
+// MaxOpenFor returns the limit for each kind of tunnel, which keeps that kind within 1/8 of the machine's memory: 655
+// on 512 MB, at most 16,384.
 func MaxOpenFor(memoryBytes int64) int {
 	return int(min(16384, max(256, memoryBytes/8/perTunnel)))
 }
@@ -43,7 +43,7 @@ func MaxOpenFor(memoryBytes int64) int {
 // Server is the far end: it connects routers of other hosts to containers of this
 // one. It is safe for concurrent use.
 type Server struct {
-	// member looks up a node. Only routers are admitted.
+	// member looks up a node. Only servers and routers may open tunnels to replicas; the gateway authorizes links.
 	member func(cluster.NodeID) (cluster.Member, bool)
 	// confirm refuses replicas that are not where the near end believes.
 	confirm   func(context.Context, cluster.Upstream) error
@@ -67,7 +67,7 @@ type Config struct {
 	// Confirm returns an error unless the replica runs at the requested address.
 	Confirm func(context.Context, cluster.Upstream) error
 	Gateway *gateway.Gateway // serves links; nil on a node without apps
-	// Adverts serves a router that follows this host's part in the floating address. It may be nil.
+	// Adverts streams this host's advertisements for the floating address to another router. It may be nil.
 	Adverts func(context.Context, net.Conn)
 	MaxOpen int // limit on open tunnels for HTTP, and again for long-lived connections, public TCP ports and UDP
 	Logger  *slog.Logger
@@ -88,7 +88,7 @@ func NewServer(c Config) *Server {
 
 // Serve owns conn until one side ends it, or ctx does.
 func (t *Server) Serve(ctx context.Context, conn *tls.Conn, peer mesh.Peer) {
-	defer func() { _ = conn.NetConn().Close() }() // good-byes were said where they mean something
+	defer func() { _ = conn.NetConn().Close() }() // the paths that need a TLS close_notify have sent it
 	ctx, cancel := t.enter(ctx, conn, peer.ID)
 	defer cancel()
 	mesh.NoticeSilence(conn.NetConn())
@@ -257,7 +257,7 @@ func (t *Server) echo(conn *tls.Conn, peer cluster.NodeID) {
 	}
 }
 
-// end ends all connections of peer.
+// end closes the tunnels of peer that t still holds. TCP links that were handed to the carrier stay open.
 func (t *Server) end(peer cluster.NodeID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -36,7 +36,7 @@ type Config struct {
 	Listener net.Listener
 	// API serves git's routes, and forwards them to the leader.
 	API http.Handler
-	// Ticket returns a bearer that stands for a key on git's routes.
+	// Ticket returns a bearer token that authenticates as key, only on git's routes, and expires after life.
 	Ticket func(key cluster.TokenID, life time.Duration) (cluster.Redacted, error)
 	// RepositoryURL returns the HTTPS URL of an app's repository, for Git LFS.
 	RepositoryURL func(cluster.AppName) string
@@ -57,7 +57,8 @@ func New(p *control.Plane, c Config) *Server {
 	return &Server{Plane: p, config: c, handshakes: newLimiter(200, 20), connections: newLimiter(500, 50)}
 }
 
-// Part returns the loops of the listener, if there is one, and the route by which servers ask for its address.
+// Part returns the loops of the listener, if there is one, and the route by which servers ask for its address. A leader
+// without a listener creates the host key when a user adds a key.
 func (s *Server) Part() control.Part {
 	part := control.Part{Routes: []control.PeerRoute{control.ServerRoute("GET "+addressPath, s.serveAddress)}}
 	if s.config.Listener != nil {

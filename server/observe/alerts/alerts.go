@@ -23,7 +23,7 @@ import (
 // recorded the notifications that it sent; see notifier.
 const alertsEvery = scheduler.AlertStep
 
-// failuresEvery is the interval at which the leader evaluates recordedRules. It divides alertsEvery.
+// failuresEvery is the interval at which the leader evaluates stateRules. It divides alertsEvery.
 const failuresEvery = 3 * time.Second
 
 // queriesTimeout limits all queries of one evaluation, so that a metrics store that hangs stops no alert.
@@ -87,12 +87,13 @@ func (a *Alerter) Evaluate(ctx context.Context, now time.Time) error {
 	return err
 }
 
-// record begins and resolves the alerts of the recorded rules, and of the findings of other rules.
+// record commits the alerts that begin or resolve. It adds the findings of stateRules to found.
 func (a *Alerter) record(ctx context.Context, found []scheduler.Finding, now time.Time) (changed bool, err error) {
 	st := a.Store.State()
 	rules := st.AlertRules()
-	found = slices.DeleteFunc(found, func(f scheduler.Finding) bool { return isRecorded(st, f.Rule.Name) }) // it was reset meanwhile
-	begun, ended := scheduler.Alerts(firing(st), rules, append(found, a.recordedFindings(st, rules, now)...), now)
+	// An operator may have restored a rule's built-in query while the queries ran.
+	found = slices.DeleteFunc(found, func(f scheduler.Finding) bool { return readsState(st, f.Rule.Name) })
+	begun, ended := scheduler.Alerts(firing(st), rules, append(found, a.stateFindings(st, rules, now)...), now)
 	if len(begun)+len(ended) == 0 || ctx.Err() != nil {
 		return false, nil
 	}
@@ -104,7 +105,7 @@ func firing(st *cluster.State) []*cluster.Alert {
 	return slices.DeleteFunc(slices.Collect(st.Alerts()), func(a *cluster.Alert) bool { return !a.Firing() })
 }
 
-// evaluateRules runs the queries of the enabled rules, except for recordedRules.
+// evaluateRules runs the queries of the enabled rules, except for stateRules.
 func (a *Alerter) evaluateRules(ctx context.Context, rules []cluster.AlertRule, now time.Time) []scheduler.Finding {
 	a.evaluateLatest(rules, now)
 	limited, cancel := context.WithTimeout(ctx, queriesTimeout)
@@ -113,7 +114,7 @@ func (a *Alerter) evaluateRules(ctx context.Context, rules []cluster.AlertRule, 
 	problems := map[cluster.AlertName]string{}
 	measured := map[time.Duration][]bool{} // by lookback: the steps at which any metric was recorded
 	for _, r := range rules {
-		if r.Off || isRecorded(a.Store.State(), r.Name) {
+		if r.Off || readsState(a.Store.State(), r.Name) {
 			continue
 		}
 		back, step := scheduler.AlertSpan(&r)
@@ -135,6 +136,7 @@ func (a *Alerter) evaluateRules(ctx context.Context, rules []cluster.AlertRule, 
 		} else {
 			f.Series, err = a.conditions(limited, f.Rule.Query, now, back, step)
 		}
+		// If the metrics store has failed or has no current sample, use the samples in memory.
 		if (err != nil || !f.Measured[0]) && a.latestFinding(&f, now) {
 			err = nil
 		}

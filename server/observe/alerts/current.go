@@ -27,7 +27,7 @@ func (n *notifier) noteFading(firing []*cluster.Alert, found []scheduler.Finding
 
 // isOver reports whether the problem of a firing alert has ended since the alert began.
 func (n *notifier) isOver(st *cluster.State, a *cluster.Alert) bool {
-	if isRecorded(st, a.Rule) {
+	if readsState(st, a.Rule) {
 		_, lasts := failureBehind(st, a)
 		return !lasts
 	}

@@ -123,7 +123,7 @@ func resolution(st *cluster.State, a *cluster.Alert) (d notify.Detail) {
 	}
 	app := st.LookupApp(a.App())
 	_, lasts := failureBehind(st, a)
-	if app == nil || app.Destroying || lasts || !isRecorded(st, a.Rule) {
+	if app == nil || app.Destroying || lasts || !readsState(st, a.Rule) {
 		return d
 	}
 	switch a.Rule {

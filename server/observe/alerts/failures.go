@@ -20,17 +20,17 @@ const (
 	rollbackAlertTime = time.Hour
 )
 
-// recordedRules are the built-in rules whose conditions are read from the state. Their queries give the same result, but
+// stateRules are the built-in rules whose conditions are read from the state. Their queries give the same result, but
 // metrics lag: they would report a failure late, and still report it when it is over.
-var recordedRules = []cluster.AlertName{cluster.AlertDeployFailed, cluster.AlertReleaseCrashed, cluster.AlertReleaseWorse,
+var stateRules = []cluster.AlertName{cluster.AlertDeployFailed, cluster.AlertReleaseCrashed, cluster.AlertReleaseWorse,
 	cluster.AlertJobFailed, cluster.AlertBackupDamaged}
 
-// isRecorded reports whether a rule is one of recordedRules, and no operator has replaced its query.
-func isRecorded(st *cluster.State, rule cluster.AlertName) bool {
-	return slices.Contains(recordedRules, rule) && isBuiltIn(st, rule)
+// readsState reports whether a rule is one of stateRules, and no operator has replaced its query.
+func readsState(st *cluster.State, rule cluster.AlertName) bool {
+	return slices.Contains(stateRules, rule) && isBuiltIn(st, rule)
 }
 
-// failure is a condition of one of recordedRules.
+// failure is a condition of one of stateRules.
 type failure struct {
 	rule   cluster.AlertName
 	labels map[string]string
@@ -186,12 +186,12 @@ func failureBehind(st *cluster.State, a *cluster.Alert) (f failure, ok bool) {
 	return all[i], true
 }
 
-// recordedFindings returns the findings of the recorded rules.
-func (a *Alerter) recordedFindings(st *cluster.State, rules []cluster.AlertRule, now time.Time) (all []scheduler.Finding) {
+// stateFindings returns the findings of the recorded rules.
+func (a *Alerter) stateFindings(st *cluster.State, rules []cluster.AlertRule, now time.Time) (all []scheduler.Finding) {
 	failures := append(slices.Concat(slices.Collect(a.failures.Values(st))...), backupFailures(st)...)
 	active := firing(st)
 	for _, r := range rules {
-		if r.Off || !isRecorded(st, r.Name) {
+		if r.Off || !readsState(st, r.Name) {
 			continue
 		}
 		found := scheduler.Finding{Rule: r, Step: alertsEvery, Measured: []bool{true}}

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// windowBytes is how much a Reader fetches while it writes the previous window.
+	// windowBytes is how much a Reader fetches while it writes the previous window. It exceeds the largest stored chunk.
 	windowBytes = 8 << 20
 	// A window is fetched with up to maxRequests requests at a time, of at most requestBytes each.
 	maxRequests, requestBytes = 6, 2 << 20
@@ -32,7 +32,8 @@ type Source func(ctx context.Context, pack string, offset int64, buf []byte, che
 type Reader struct {
 	Keys   *Keys
 	Source Source
-	// Later, if set, returns a later backup or nil. That may have stored a chunk again which has no intact copy.
+	// Later, if set, returns the manifest of a later backup, or nil. A chunk without an intact copy is read from that
+	// backup, which may have stored it again.
 	Later func() *Manifest
 }
 
@@ -84,7 +85,7 @@ func (r Reader) fetch(ctx context.Context, m *Manifest, extents Extents, w *wind
 		}
 		c := wanted{m.Chunks[e.Chunk], new([]byte)}
 		if size+int(c.StoredBytes) > windowBytes {
-			w.extents, size = extents[:i], windowBytes
+			w.extents, size = extents[:i], windowBytes // with the full size, later windows can reuse the buffer
 			break
 		}
 		chunks, w.compressed[e.Chunk], size = append(chunks, c), c.into, size+int(c.StoredBytes)
