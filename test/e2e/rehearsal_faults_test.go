@@ -5,10 +5,14 @@ package e2e
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/api"
+	"paas/cluster"
 )
 
 // TestFaultRehearsals tries migrations on a million rows, while production serves requests.
@@ -102,7 +106,7 @@ services:
 `
 
 // TestFaultClusterRehearsals gates a Compose service whose database has a synchronous standby, and kills the leader
-// during a rehearsal.
+// during a rehearsal. The next leader rehearses again, until the apply is cancelled.
 func TestFaultClusterRehearsals(t *testing.T) {
 	f := newFleet(t, plan{kind: "rehearse", servers: 3})
 	f.loadImage("postgres:17-trixie")
@@ -129,7 +133,16 @@ func TestFaultClusterRehearsals(t *testing.T) {
 		return all
 	}
 	t.Log(list())
-	leader.end(syscall.SIGKILL)
+	killed := leader.end(syscall.SIGKILL)
+	h.prints("PgSleep", "databases", "console", "shop-web-rehearsal-shop-db", "--", "-c",
+		fmt.Sprintf("select wait_event from pg_stat_activity where backend_start > to_timestamp(%d)", killed.Unix()+1))
+	var tasks []api.TaskInfo
+	h.into(&tasks, h.home, "tasks")
+	i := slices.IndexFunc(tasks, func(task api.TaskInfo) bool { return task.State == cluster.TaskRunning })
+	if i < 0 {
+		t.Fatalf("the apply does not continue: %+v", tasks)
+	}
+	h.must(h.home, "tasks", "cancel", string(tasks[i].ID))
 	if slow.Wait() == nil {
 		t.Error("the apply has succeeded")
 	}
