@@ -19,7 +19,7 @@ func TestFaultBadReleases(t *testing.T) {
 
 // TestFaultExitLate: a release that is healthy for 20 s of the 25 that it is watched
 // goes whole, be it the code or the configuration that is bad; meanwhile the one
-// before answers everything.
+// before answers everything that no crashing replica has taken.
 func TestFaultExitLate(t *testing.T) {
 	const settings = "[deploy]\nmin_healthy = \"25s\"\n"
 	wants := []string{"exited with code 3", "cannot find configuration ./config/prod"}

@@ -77,7 +77,7 @@ func refuse(t *testing.T, rate int, settings string, all []bad) {
 	}
 	t.Run("build that never ends", func(t *testing.T) { h.t = t; endlessBuild(t, h) })
 	h.t = t
-	asked.stop(t)
+	asked.stopButFor(t, ends.diedDuring)
 	h.await("nothing is left", 40*time.Second, func() string { return h.leftovers("steady", before) })
 	h.serves("https://steady.localhost/", "version=v1")
 }

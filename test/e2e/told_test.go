@@ -65,6 +65,13 @@ func (e *containerEvents) first(action string, since time.Time) (time.Time, bool
 	return time.Time{}, false
 }
 
+// diedDuring reports whether a replica has taken a request and then died. Routers do not repeat such a request, because it
+// could crash the next replica too. The engine reports the end of a container a little later than it happens.
+func (e *containerEvents) diedDuring(f failure) bool {
+	died, ok := e.first("die", f.began)
+	return ok && strings.Contains(f.text, "H-broken") && died.Before(f.began.Add(f.took+2*time.Second))
+}
+
 // transcript is what a command says, and when.
 type transcript []struct {
 	at   time.Time
