@@ -33,18 +33,26 @@ func TestClusterRollingUpgradeFromTheLastRelease(t *testing.T) {
 	f.upgradeUnderLoad("v9.0.1", "shop")
 }
 
-// startUpgradableFleet starts a server and an agent that trust the test's releases, and deploys the app shop.
+// startUpgradableFleet is placeFleet and startUpgradable, and deploys the app shop.
 func startUpgradableFleet(t *testing.T, p plan) *fleet {
 	f := placeFleet(t, p)
+	f.startUpgradable()
+	f.deployProbe("shop", 1)
+	return f
+}
+
+// startUpgradable starts nodes that trust the test's releases, each with its own copy of the program.
+func (f *fleet) startUpgradable() {
 	for _, m := range f.members {
 		m.install(m.program)
 	}
 	f.members[0].start()
 	f.login()
-	f.members[1].join()
+	for _, m := range f.members[1:] {
+		m.join()
+	}
 	f.allUp(time.Minute)
-	f.deployProbe("shop", 1)
-	return f
+	f.await("all servers vote", 30*time.Second, f.notVoting)
 }
 
 // installProgram installs the program under test.
@@ -138,9 +146,16 @@ func (f *fleet) revertsBrokenRelease(command, want string) {
 	}
 }
 
-// upgradeUnderLoad upgrades to a new build while every router gets GET and POST requests for apps. No request may fail,
-// no node count as down, and no container be replaced.
+// upgradeUnderLoad is upgradeWithRequests, and then checks the backup and the binaries that the upgrade has left.
 func (f *fleet) upgradeUnderLoad(version string, apps ...string) {
+	f.t.Helper()
+	f.upgradeWithRequests(version, apps...)
+	f.checkUpgradeFiles(version)
+}
+
+// upgradeWithRequests upgrades to a new build while every router gets GET and POST requests for apps. No request may fail,
+// no node count as down, and no container be replaced.
+func (f *fleet) upgradeWithRequests(version string, apps ...string) {
 	f.t.Helper()
 	dir := buildRelease(f.t, version)
 	_, disturbances := f.versions()
@@ -169,6 +184,11 @@ func (f *fleet) upgradeUnderLoad(version string, apps ...string) {
 			f.t.Errorf("containers of %s were replaced: %v, before %v", app, after, before)
 		}
 	}
+}
+
+// checkUpgradeFiles verifies the backup that an upgrade has made, and restarts a node from its installed binary.
+func (f *fleet) checkUpgradeFiles(version string) {
+	f.t.Helper()
 	server := f.members[0]
 	f.must(f.home, "backup", "verify", server.data()+"/upgrade/state.backup", "--passphrase-file", server.data()+"/upgrade/passphrase")
 	last := f.members[len(f.members)-1]

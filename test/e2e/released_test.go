@@ -22,6 +22,12 @@ func releasedProgram(t *testing.T, commit string) string {
 	if program := os.Getenv("PAAS_RELEASED_BINARY"); program != "" {
 		return program
 	}
+	return buildAt(t, commit, ".")
+}
+
+// buildAt builds a package or a file in the module of a commit, and returns the program.
+func buildAt(t *testing.T, commit, target string) string {
+	t.Helper()
 	if exec.Command("git", "cat-file", "-e", commit).Run() != nil {
 		fixture.Missing(t, "needs commit %s; run: git fetch --unshallow", commit)
 	}
@@ -29,7 +35,7 @@ func releasedProgram(t *testing.T, commit string) string {
 	source, program := filepath.Join(dir, "source"), filepath.Join(dir, "paas")
 	for _, c := range [][]string{
 		{"git", "worktree", "add", "--detach", source, commit},
-		{"go", "build", "-C", source, "-trimpath", "-o", program, "."},
+		{"go", "build", "-C", source, "-trimpath", "-o", program, target},
 		{"git", "worktree", "remove", "--force", source},
 	} {
 		fixture.Run(t, exec.Command(c[0], c[1:]...))
