@@ -53,6 +53,10 @@ guides: build ## the commands of docs/frameworks, with the real frameworks; need
 	@scripts/images postgres postgres18 newnode newpython ruby
 	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,generators -count=1 -timeout 60m -run FrameworkGuides -v ./test/e2e
 
+endurance: build ## one server with five apps, a database, traffic and deployments for two hours; needs micromamba
+	@scripts/images postgres newnode newpython newjava go
+	go test -tags e2e,generators -count=1 -timeout 180m -run Endurance -v ./test/e2e
+
 generators: build ## apps of the frameworks' own generators, deployed with git push; needs micromamba, takes long
 	@scripts/images all postgres newnode django ruby
 	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker,languages,generators -count=1 -timeout 60m -run Generators -v ./test/languages

@@ -9,15 +9,11 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
-	"github.com/rogpeppe/go-internal/txtar"
-
-	"paas/identity"
 	"paas/internal/testutil/fixture"
 )
 
@@ -55,35 +51,11 @@ type pushResult struct{ paas, docker time.Duration }
 
 func (r pushResult) ratio() float64 { return r.paas.Seconds() / r.docker.Seconds() }
 
-// pushApp is an archive in testdata/pushbench, with a server of its own. The files below app/ are the repository, in which
-// RESPONSE stands for the text of the home page. Dockerfile is what the app's author would write. lock.sh makes the lock file,
-// and add.sh adds a dependency; both run in the image that the archive's comment names.
-type pushApp struct {
-	*host
-	image string
-	files map[string]string
-	dir   string
-}
-
+// newPushApp returns an app with a server of its own, on an engine without a build cache.
 func newPushApp(t *testing.T, name string) *pushApp {
-	archive := txtar.Parse(fixture.ReadFile(t, filepath.Join("testdata", "pushbench", name+".txtar")))
-	a := &pushApp{host: newHost(t), image: strings.TrimSpace(string(archive.Comment)), files: map[string]string{}, dir: t.TempDir()}
-	for _, f := range archive.Files {
-		a.files[f.Name] = string(f.Data)
-		if file, ok := strings.CutPrefix(f.Name, "app/"); ok {
-			fixture.AddFile(t, a.dir, file, string(f.Data))
-		}
-	}
-	a.write(a.dir, ".dockerignore", ".git\n")
-	a.script("lock.sh")
-	a.mustGit(a.dir, "init", "-q", "-b", "main")
-	a.must(a.dir, "apps", "create", "shop")
+	a := newHost(t).createPushApp(name, "shop")
 	fixture.Docker(t, "builder", "prune", "--all", "--force")
 	return a
-}
-
-func (a *pushApp) script(name string) {
-	fixture.Docker(a.t, "run", "--rm", "--network", "host", "-v", a.dir+":/app", "-w", "/app", a.image, "sh", "-ec", a.files[name])
 }
 
 // measure returns a result for each of pushColumns.
@@ -101,13 +73,7 @@ func (a *pushApp) measure() []pushResult {
 
 // deploy changes the home page, and deploys that in both ways.
 func (a *pushApp) deploy() pushResult {
-	text := identity.NewID()
-	for name, content := range a.files {
-		if strings.Contains(content, "RESPONSE") {
-			a.write(a.dir, strings.TrimPrefix(name, "app/"), strings.ReplaceAll(content, "RESPONSE", text))
-		}
-	}
-	a.commit(a.dir, "Change the home page")
+	text := a.changeHomePage()
 	r := pushResult{docker: a.timeDocker(text), paas: timePush(a.host, "shop", a.dir, text)}
 	a.awaitTrue("the old replica is gone", time.Minute, func() bool { return strings.Count(a.containers("shop"), "\n") == 1 })
 	return r

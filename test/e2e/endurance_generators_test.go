@@ -1,0 +1,120 @@
+//go:build e2e && generators
+
+package e2e
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"paas/identity"
+)
+
+const (
+	// pushEvery is the time between two pushes, which go to the apps in turn.
+	pushEvery = 2 * time.Minute
+	// restartsPerPush config changes follow each push, so that each app reaches its limit of 20 releases in 40 minutes.
+	restartsPerPush = 4
+)
+
+// enduringApp is an app that is deployed again and again.
+type enduringApp struct {
+	name, dir string
+	// change commits a change, and returns a text that the home page has afterwards.
+	change func() string
+}
+
+// TestEndurance runs a server with five apps, Postgres and steady traffic for PAAS_FAULT_MINUTES, by default 120.
+// No request may fail, and the server's use of resources must level off.
+func TestEndurance(t *testing.T) {
+	minutes, err := strconv.Atoi(cmp.Or(os.Getenv("PAAS_FAULT_MINUTES"), "120"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	h := newProfiledHost(t)
+	apps := h.createEnduringApps()
+	var loads []*load
+	for _, app := range apps {
+		app.change()
+		h.push(app.dir)
+		loads = append(loads, h.load("https://"+app.name+".localhost/", "", 4))
+	}
+	tick := time.NewTicker(pushEvery)
+	defer tick.Stop()
+	var samples []resourceUse
+	for began := time.Now(); time.Since(began) < time.Duration(minutes)*time.Minute; {
+		for _, app := range apps {
+			h.deployAgain(app)
+			<-tick.C
+		}
+		samples = append(samples, h.resourceUse())
+		t.Logf("after %v: %s", time.Since(began).Round(time.Minute), samples[len(samples)-1])
+	}
+	visits := 0
+	for _, l := range loads {
+		visits = l.stop(t) // the last app has the database
+	}
+	if rows, _ := strconv.Atoi(h.sql("db", "select count(*) from visits")); rows < visits {
+		t.Errorf("the database has %d rows after %d visits", rows, visits)
+	}
+	checkLevelsOff(t, samples)
+}
+
+func (h *host) createEnduringApps() (apps []enduringApp) {
+	for _, name := range []string{"next", "django", "spring", "go"} {
+		a := h.createPushApp(name, name+"-shop")
+		apps = append(apps, enduringApp{name + "-shop", a.dir, a.changeHomePage})
+	}
+	dir := h.repo("visits")
+	h.must(dir, "apps", "create", "visits")
+	h.must(dir, "databases", "create", "postgres", "db", "--version", "17")
+	h.must(dir, "links", "add", "visits", "db")
+	return append(apps, enduringApp{"visits", dir, func() string {
+		h.write(dir, "VERSION", identity.NewID())
+		h.commit(dir, "Change the version")
+		return "You are visitor"
+	}})
+}
+
+func (h *host) deployAgain(app enduringApp) {
+	text := app.change()
+	h.push(app.dir)
+	for range restartsPerPush {
+		h.must(app.dir, "config", "set", "NONCE="+identity.NewID())
+	}
+	h.serves("https://"+app.name+".localhost/", text)
+}
+
+// checkLevelsOff requires that no resource is at a higher level in the last quarter of the samples than in the third. It
+// compares the least values, because garbage is collected at intervals.
+func checkLevelsOff(t *testing.T, samples []resourceUse) {
+	n := len(samples)
+	if n < 8 {
+		t.Fatalf("%d samples show no trend; the test needs 80 minutes", n)
+	}
+	least := func(samples []resourceUse, name string) int64 {
+		return slices.MinFunc(samples, func(a, b resourceUse) int { return cmp.Compare(a[name], b[name]) })[name]
+	}
+	for name := range samples[n-1] {
+		if before, after := least(samples[n/2:n*3/4], name), least(samples[n*3/4:], name); after > before+before/10 {
+			t.Errorf("%s has grown from %d to %d", name, before, after)
+		}
+	}
+}
+
+// resourceUse has the amounts of resources by their names.
+type resourceUse map[string]int64
+
+func (u resourceUse) String() string {
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(u)) {
+		parts = append(parts, fmt.Sprint(name, " ", u[name]))
+	}
+	return strings.Join(parts, ", ")
+}
