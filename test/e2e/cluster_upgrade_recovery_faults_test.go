@@ -102,7 +102,7 @@ func (f *fleet) checkReleasedCLI(probe, project string) {
 	contains(f.t, "the push", f.push(probe), "is live")
 	for line, want := range map[string]string{
 		"status": "v9.0.1", "nodes": "v9.0.1", "apps": "store-web", "ps -a probe": "healthy", "releases -a probe": "v2",
-		"config -a shop": "DATABASE_URL", "volumes -a shop": "/data", "services info db": "standby", "services backup db": "db",
+		"config -a shop": "DATABASE_URL", "volumes -a shop": "/data", "services info db": "in step", "services backup db": "db",
 		"logs -a db -n 5": "postgres", "events": "feature level", "run -a shop -- cat /built": "built",
 	} {
 		contains(f.t, "paas "+line, f.told(strings.Fields(line)...), want)

@@ -121,7 +121,7 @@ func TestFaultClusterRehearsals(t *testing.T) {
 	h.fails("is duplicated", apply("create table other (); commit; create unique index on t (n)")...)
 
 	slow := h.command(t.Context(), h.bin, apply("drop table t; commit; select pg_sleep(600)")...)
-	slow.Dir, slow.Env = h.home, h.env()
+	slow.Dir, slow.Env, slow.Stderr = h.home, h.env(), t.Output()
 	if err := slow.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -134,6 +134,7 @@ func TestFaultClusterRehearsals(t *testing.T) {
 	}
 	t.Log(list())
 	killed := leader.end(syscall.SIGKILL)
+	leader.start() // the next rehearsal may need its copy of the database
 	h.prints("PgSleep", "databases", "console", "shop-web-rehearsal-shop-db", "--", "-c",
 		fmt.Sprintf("select wait_event from pg_stat_activity where backend_start > to_timestamp(%d)", killed.Unix()+1))
 	var tasks []api.TaskInfo
@@ -146,7 +147,6 @@ func TestFaultClusterRehearsals(t *testing.T) {
 	if slow.Wait() == nil {
 		t.Error("the apply has succeeded")
 	}
-	leader.start()
 	h.awaitTrue("all hosts have removed the rehearsal", 2*time.Minute, func() bool { return !strings.Contains(list(), "-rehearsal") })
 	h.prints("2|t", "databases", "console", "shop-db", "--", "-Atc", "select count(*), to_regclass('other') is null from t")
 }
