@@ -39,7 +39,7 @@ func TestFaultVolumeMoveLosesItsLeader(t *testing.T) {
 	const intact = "202 files, 1073741824 bytes"
 
 	output := f.inBackground("volumes", "move", "data", "--node", "h1", "-a", "blog")
-	f.members[0].awaitDocker("volume ls -q", "data-old")
+	f.members[0].awaitDocker("volume ls -q", "blog-data")
 	killed := f.members[0].end(syscall.SIGKILL)
 	f.members[0].start()
 	f.prints("the move of volume data is in progress", "volumes", "-a", "blog")
