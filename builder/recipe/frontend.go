@@ -76,6 +76,8 @@ var (
 	exportedNextRE = cluster.Pattern(`\boutput\s*:\s*['"]export['"]`)
 	standaloneRE   = cluster.Pattern(`\boutput\s*:\s*['"]standalone['"]`)
 	noServerRE     = cluster.Pattern(`\bssr\s*:\s*false\b`)
+	// commentLineRE finds the comments that commentRE would miss after nested templates, which it cannot parse.
+	commentLineRE = cluster.Pattern(`(?m)^\s*//.*$`)
 	// commentRE matches a comment in JavaScript. Its first group matches the strings and escapes in which none begins.
 	commentRE = cluster.Pattern(`("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|\x60(?:\\.|[^\x60\\])*\x60|\\.)|//.*|/\*(?s:.*?)\*/`)
 )
@@ -102,7 +104,7 @@ func frameworkOf(src source, p packageJSON) (f framework, ok bool) {
 func (s source) config(name string) string {
 	for _, ending := range []string{".js", ".mjs", ".ts", ".mts", ".cjs", ".cts"} {
 		if text := s.text(name + ending); text != "" {
-			return commentRE().ReplaceAllString(text, "$1")
+			return commentRE().ReplaceAllString(commentLineRE().ReplaceAllString(text, ""), "$1")
 		}
 	}
 	return ""
@@ -157,7 +159,9 @@ func (f framework) configured(src source, p packageJSON) framework {
 		f.output = outputIn(config("vite.config"), f.output)
 	case "@angular/core":
 		f.output = angularOutput(src.text("angular.json"), outputFlag)
-		return f
+		if !strings.Contains(p.Scripts["build"], path.Join(outputFlag, "browser")) { // otherwise the script moves the files up
+			return f
+		}
 	}
 	if outputFlag != "" && f.output != "" {
 		f.output = outputFlag

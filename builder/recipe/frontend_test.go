@@ -8,15 +8,16 @@ import (
 
 func TestCommentsInAConfigFileHaveNoEffect(t *testing.T) {
 	for config, want := range map[string]string{
-		"{output: 'export'}":                                        "out",
-		"{\n// output: 'export'\n}":                                 "",
-		"{a: 1, // output: 'export'\n}":                             "",
-		"{/* it's off:\noutput: 'export' */}":                       "",
-		"{url: 'https://example.com', output: 'export'}":            "out",
-		"{a: \"src/*\", output: 'export', b: \"**/x\"}":             "out",
-		"{a: `\nhttps://example.com`, output: 'export'}":            "out",
-		"{a: /https:\\/\\//, output: 'export'}":                     "out",
-		"{/* distDir: 'a' */ output: 'export', distDir: 'b' /* */}": "b",
+		"{output: 'export'}":                                          "out",
+		"{\n// output: 'export'\n}":                                   "",
+		"{a: 1, // output: 'export'\n}":                               "",
+		"{/* it's off:\noutput: 'export' */}":                         "",
+		"{url: 'https://example.com', output: 'export'}":              "out",
+		"{a: \"src/*\", output: 'export', b: \"**/x\"}":               "out",
+		"{a: `\nhttps://example.com`, output: 'export'}":              "out",
+		"{a: /https:\\/\\//, output: 'export'}":                       "out",
+		"{/* distDir: 'a' */ output: 'export', distDir: 'b' /* */}":   "b",
+		"{a: `${b ? `ws://c` : ''}\n`,\n// output: 'export'\nd: `e`}": "",
 	} {
 		src := source{FS: fixture.FS(map[string]string{"next.config.js": "module.exports = " + config})}
 		if got := (framework{dependency: "next"}).configured(src, packageJSON{}).output; got != want {
@@ -25,19 +26,22 @@ func TestCommentsInAConfigFileHaveNoEffect(t *testing.T) {
 	}
 }
 
-func TestAngularOutputFollowsTheBuilderAndTheFlag(t *testing.T) {
-	for _, c := range []struct{ builder, outputPath, flag, want string }{
+func TestAngularOutputFollowsTheBuilderAndTheScript(t *testing.T) {
+	for _, c := range []struct{ builder, outputPath, arguments, want string }{
 		{"application", `"dist/a"`, "", "dist/a/browser"},
-		{"application", `"dist/a"`, "www", "www/browser"},
+		{"application", `"dist/a"`, "--output-path www", "www/browser"},
+		{"application", `"dist/a"`, "--output-path www && mv www/browser/* www", "www"},
 		{"application", `{"base": "dist/a", "browser": ""}`, "", "dist/a"},
-		{"application", `{"base": "dist/a", "browser": ""}`, "www", "www/browser"},
+		{"application", `{"base": "dist/a", "browser": ""}`, "--output-path www", "www/browser"},
 		{"browser", `"dist/a"`, "", "dist/a"},
-		{"browser", `"dist/a"`, "www", "www"},
-		{"browser-esbuild", `"dist/a"`, "www", "www"},
+		{"browser", `"dist/a"`, "--output-path www", "www"},
+		{"browser-esbuild", `"dist/a"`, "--output-path=www", "www"},
 	} {
-		text := `{"projects": {"shop": {"architect": {"build": {"builder": "@angular-devkit/build-angular:` + c.builder +
+		workspace := `{"projects": {"shop": {"architect": {"build": {"builder": "@angular-devkit/build-angular:` + c.builder +
 			`", "options": {"outputPath": ` + c.outputPath + `}}}}}}`
-		if got := angularOutput(text, c.flag); got != c.want {
+		src := source{FS: fixture.FS(map[string]string{"angular.json": workspace})}
+		p := packageJSON{Scripts: map[string]string{"build": "ng build " + c.arguments}}
+		if got := (framework{dependency: "@angular/core"}).configured(src, p).output; got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}
