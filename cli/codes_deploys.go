@@ -84,7 +84,7 @@ var deployCodes = []codeHelp{
 	{"paas.toml Procfile app.json .dockerignore",
 		"The file contains an invalid or unsupported setting. The error message gives the line.",
 		"See the supported settings: `paas help paas.toml`"},
-	{"dockerfile detect compose python go static image Aptfile",
+	{"dockerfile detect compose python go static image Aptfile svelte.config.js",
 		"paas could not detect how to build the app, a build file is invalid, or an image cannot be pulled.",
 		"Check the build log with `paas builds log -a APP`. To choose a build method, set method under [build] in paas.toml."},
 	{"platform", "A config file of another platform, such as railway.json or fly.toml, is not valid.",

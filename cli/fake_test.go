@@ -220,6 +220,9 @@ func (f *fake) Rebuild(_ context.Context, app cluster.AppName, in api.Rebuild,
 	if !in.Since.IsZero() && !in.Since.Equal(born) {
 		return nil, errors.New("since is not a time of the server")
 	}
+	if app == "still" && in.Latest && in.Since.IsZero() {
+		return nil, errors.New("the base images are checked again")
+	}
 	switch app {
 	case "still":
 		return &api.DeployResult{App: app, Build: "b-8"}, nil

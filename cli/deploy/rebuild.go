@@ -22,7 +22,7 @@ func RebuildVerb() *command.Verb {
 		About: "Pulls the base images again and reruns every build step, such as apt-get upgrade. The build uses the\n" +
 			"current release's source and the current config. If the image is unchanged, no release is created. A\n" +
 			"prebuilt image is pulled again. Source that was deployed from a directory or a Git URL is not stored;\n" +
-			"repeat paas deploy with --fresh. With --all, the exit code is 1 if a rebuild fails.",
+			"repeat paas deploy with --fresh. With --all, the exit code is 1 if a rebuild fails or times out.",
 		Flags: command.WaitFlags(&cli.BoolFlag{Name: "all", Usage: "rebuild all apps in sequence, continuing after failures"},
 			&cli.BoolFlag{Name: "latest", Usage: "build the newest pushed commit of the deploy branch, as after a change of that branch"}),
 		Examples: []string{"paas rebuild", "paas rebuild -a blog", "paas rebuild --all"}}

@@ -170,7 +170,7 @@ func backupFailures(st *cluster.State) (all []failure) {
 	return all
 }
 
-// failureBehind returns the failure for which an alert of a recorded rule fires. ok is false once it is over.
+// failureBehind returns the failure for which an alert of stateRules fires. ok is false once it is over.
 func failureBehind(st *cluster.State, a *cluster.Alert) (f failure, ok bool) {
 	var all []failure
 	app := st.LookupApp(a.App())
@@ -186,7 +186,7 @@ func failureBehind(st *cluster.State, a *cluster.Alert) (f failure, ok bool) {
 	return all[i], true
 }
 
-// stateFindings returns the findings of the recorded rules.
+// stateFindings returns the findings of stateRules.
 func (a *Alerter) stateFindings(st *cluster.State, rules []cluster.AlertRule, now time.Time) (all []scheduler.Finding) {
 	failures := append(slices.Concat(slices.Collect(a.failures.Values(st))...), backupFailures(st)...)
 	active := firing(st)
