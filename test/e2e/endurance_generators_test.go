@@ -31,7 +31,7 @@ type enduringApp struct {
 }
 
 // TestEndurance runs a server with five apps, Postgres and steady traffic for PAAS_FAULT_MINUTES, by default 120.
-// No request may fail, and the server's use of resources must level off.
+// No request may fail, and the server's use of resources must level off. The test needs Docker and the CPU for itself.
 func TestEndurance(t *testing.T) {
 	minutes, err := strconv.Atoi(cmp.Or(os.Getenv("PAAS_FAULT_MINUTES"), "120"))
 	if err != nil {
@@ -91,8 +91,16 @@ func (h *host) deployAgain(app enduringApp) {
 	h.serves("https://"+app.name+".localhost/", text)
 }
 
-// checkLevelsOff requires that no resource is at a higher level in the last quarter of the samples than in the third. It
-// compares the least values, because garbage is collected at intervals.
+// isKeptForDays reports whether a resource grows until a retention period of days, a quota or the disk's size limits it, or
+// is the data of an app.
+func isKeptForDays(name string) bool {
+	kinds := []string{"logs", "metrics and audit log", "build cache", "build logs", "backups", "git repositories", "volumes"}
+	kind, isSize := strings.CutSuffix(name, " KiB")
+	return isSize && slices.Contains(kinds, kind)
+}
+
+// checkLevelsOff requires that no resource is 10% higher in the last quarter of the samples than in the third. It compares
+// the least values, because garbage is collected at intervals. Of what is kept for days, it logs the growth.
 func checkLevelsOff(t *testing.T, samples []resourceUse) {
 	n := len(samples)
 	if n < 8 {
@@ -102,7 +110,10 @@ func checkLevelsOff(t *testing.T, samples []resourceUse) {
 		return slices.MinFunc(samples, func(a, b resourceUse) int { return cmp.Compare(a[name], b[name]) })[name]
 	}
 	for name := range samples[n-1] {
-		if before, after := least(samples[n/2:n*3/4], name), least(samples[n*3/4:], name); after > before+before/10 {
+		before, after := least(samples[n/2:n*3/4], name), least(samples[n*3/4:], name)
+		if isKeptForDays(name) {
+			t.Logf("RESULT %s has grown by %d in the second half", name, samples[n-1][name]-samples[n/2-1][name])
+		} else if after > before+before/10 {
 			t.Errorf("%s has grown from %d to %d", name, before, after)
 		}
 	}
