@@ -357,7 +357,7 @@ func (j *job) buildWith(ctx context.Context, kind Engine, s buildSpec) (id strin
 	if kind == EngineClassic {
 		return j.b.engine.classic(ctx, s, j.out)
 	}
-	defer j.b.recordCacheUse(time.Now())
+	defer j.b.recordCacheUse(j.req.Key, time.Now())
 	return j.b.engine.buildKit(ctx, s, j.out)
 }
 

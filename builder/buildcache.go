@@ -17,6 +17,7 @@ import (
 	"github.com/docker/docker/api/types/build"
 	"github.com/docker/docker/api/types/filters"
 
+	"paas/cluster"
 	"paas/internal/atomicfile"
 	"paas/internal/wait"
 )
@@ -31,6 +32,8 @@ const releaseTime = 2 * time.Second
 type period struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
+	// App is empty for the builds of earlier versions.
+	App cluster.AppKey `json:"app,omitempty"`
 }
 
 func (p period) contains(t time.Time) bool { return !t.Before(p.From) && !t.After(p.To) }
@@ -64,14 +67,15 @@ func (j *cacheJournal) update(change func([]period) []period) ([]period, error) 
 }
 
 // recordCacheUse adds a build that ends now to the journal.
-func (b *Builder) recordCacheUse(began time.Time) {
+func (b *Builder) recordCacheUse(app cluster.AppKey, began time.Time) {
 	if b.limits().CacheAge < 0 {
 		return
 	}
-	p := period{From: began.UTC(), To: time.Now().Add(releaseTime).UTC()}
+	p := period{From: began.UTC(), To: time.Now().Add(releaseTime).UTC(), App: app}
 	if _, err := b.cacheUses.update(func(all []period) []period { return append(all, p) }); err != nil {
 		b.logger.Warn("build not recorded; its cache will not be deleted", "err", err)
 	}
+	wait.Notify(b.cacheGrew)
 }
 
 // pruneCacheDaily prunes an hour after the start, and then every day.
@@ -100,10 +104,7 @@ func (b *Builder) pruneCache(ctx context.Context, age time.Duration) error {
 	if err != nil {
 		return err
 	}
-	deleted, freedBytes, err := b.engine.pruneCache(ctx, usedDuring(records, old...), age)
-	if len(deleted) > 0 {
-		b.logger.Info("build cache pruned", "records", len(deleted), "bytes", freedBytes)
-	}
+	deleted, err := b.deleteCacheRecords(ctx, usedDuring(records, old...), age)
 	if err != nil {
 		return err
 	}
@@ -117,18 +118,33 @@ func (b *Builder) pruneCache(ctx context.Context, age time.Duration) error {
 	return err
 }
 
+func (b *Builder) deleteCacheRecords(ctx context.Context, ids []string, age time.Duration) (deleted []string, err error) {
+	deleted, freedBytes, err := b.engine.pruneCache(ctx, ids, age)
+	if len(deleted) > 0 {
+		b.logger.Info("build cache pruned", "records", len(deleted), "bytes", freedBytes)
+	}
+	return deleted, err
+}
+
 // usedDuring returns the IDs of the records whose last use is in one of the periods.
-func usedDuring(records map[string]time.Time, periods ...period) (ids []string) {
-	for id, used := range records {
-		if slices.ContainsFunc(periods, func(p period) bool { return p.contains(used) }) {
+func usedDuring(records map[string]cacheRecord, periods ...period) (ids []string) {
+	for id, r := range records {
+		if slices.ContainsFunc(periods, func(p period) bool { return p.contains(r.used) }) {
 			ids = append(ids, id)
 		}
 	}
 	return ids
 }
 
-// cacheRecords returns the time of the last use of each record in BuildKit's cache.
-func (e *engine) cacheRecords(ctx context.Context) (map[string]time.Time, error) {
+// cacheRecord is an entry of BuildKit's cache.
+type cacheRecord struct {
+	used time.Time // for the last time
+	// step describes the step whose result the record is. It is empty for other records, such as cache mounts.
+	step string
+}
+
+// cacheRecords returns the records in BuildKit's cache by their IDs.
+func (e *engine) cacheRecords(ctx context.Context) (map[string]cacheRecord, error) {
 	c, err := e.negotiate(ctx)
 	if err != nil {
 		return nil, err
@@ -137,12 +153,16 @@ func (e *engine) cacheRecords(ctx context.Context) (map[string]time.Time, error)
 	if err != nil {
 		return nil, fmt.Errorf("list the build cache: %w", err)
 	}
-	records := map[string]time.Time{}
+	records := map[string]cacheRecord{}
 	for _, r := range usage.BuildCache {
-		records[r.ID] = r.CreatedAt
+		record := cacheRecord{used: r.CreatedAt}
 		if r.LastUsedAt != nil {
-			records[r.ID] = *r.LastUsedAt
+			record.used = *r.LastUsedAt
 		}
+		if r.Type == "regular" || r.Type == "source.local" { // the latter is a copy of the build context
+			record.step = r.Description
+		}
+		records[r.ID] = record
 	}
 	return records, nil
 }

@@ -191,7 +191,8 @@ type Builder struct {
 	origins   *baseOrigins
 	retries   packageRetries
 	cacheUses *cacheJournal
-	unlimited sync.Once // says once that steps have no limits
+	cacheGrew chan struct{} // signals the end of a build
+	unlimited sync.Once     // says once that steps have no limits
 
 	mu     sync.Mutex
 	later  bool                  // the last collection left what was fresh or in use
@@ -225,6 +226,7 @@ func New(c Config) (*Builder, error) {
 	b.origins = &baseOrigins{file: filepath.Join(c.Dir, "base-origins.json")}
 	b.retries = packageRetries{dir: filepath.Join(c.Dir, "package-retries")}
 	b.cacheUses = &cacheJournal{file: filepath.Join(c.Dir, "build-cache.json")}
+	b.cacheGrew = make(chan struct{}, 1)
 	return b, nil
 }
 
@@ -277,6 +279,7 @@ func (b *Builder) Run(ctx context.Context) error {
 	g.Go(func() error { return b.registry.Run(ctx) })
 	g.Go(func() error { b.recollect(ctx); return nil })
 	g.Go(func() error { b.pruneCacheDaily(ctx); return nil })
+	g.Go(func() error { b.pruneSupersededAfterBuilds(ctx); return nil })
 	err := g.Wait()
 	_ = b.engine.client().Close() // idle connections only
 	if err != nil {

@@ -80,7 +80,7 @@ func (j *job) completePull(ctx context.Context, ref, arch string, image detect.I
 		return image, err
 	}
 	j.out.indented("Fetching the layers that Docker skipped")
-	defer j.b.recordCacheUse(time.Now())
+	defer j.b.recordCacheUse(j.req.Key, time.Now())
 	temporary := namesOf(j.b.config.Cluster) + "layers:" + identity.NewID()
 	defer j.untag(ctx, temporary)
 	login, err := j.currentLogin(ctx, ref)

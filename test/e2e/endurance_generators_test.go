@@ -92,9 +92,9 @@ func (h *host) deployAgain(app enduringApp) {
 }
 
 // isKeptForDays reports whether a resource grows until a retention period of days, a quota or the disk's size limits it, or
-// is the data of an app.
+// is the data of an app. It still counts towards the whole disk use, which must level off.
 func isKeptForDays(name string) bool {
-	kinds := []string{"logs", "metrics and audit log", "build cache", "build logs", "backups", "git repositories", "volumes"}
+	kinds := []string{"logs", "metrics and audit log", "build logs", "backups", "git repositories", "volumes"}
 	kind, isSize := strings.CutSuffix(name, " KiB")
 	return isSize && slices.Contains(kinds, kind)
 }

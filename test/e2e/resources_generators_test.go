@@ -77,6 +77,7 @@ func (h profiledHost) resourceUse() resourceUse {
 	h.into(&disk, h.home, "nodes", "disk")
 	for _, u := range disk.Uses {
 		use[u.Kind+" KiB"] = u.Bytes >> 10
+		use["whole disk use KiB"] += u.Bytes >> 10
 	}
 	return use
 }
