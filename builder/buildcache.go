@@ -1,11 +1,13 @@
 package builder
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"regexp"
 	"slices"
@@ -13,9 +15,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/docker/docker/api/types"
 	"github.com/docker/docker/api/types/build"
 	"github.com/docker/docker/api/types/filters"
+	control "github.com/moby/buildkit/api/services/control"
+	"google.golang.org/grpc"
 
 	"paas/cluster"
 	"paas/internal/atomicfile"
@@ -139,30 +142,30 @@ func usedDuring(records map[string]cacheRecord, periods ...period) (ids []string
 // cacheRecord is an entry of BuildKit's cache.
 type cacheRecord struct {
 	used time.Time // for the last time
-	// step describes the step whose result the record is. It is empty for other records, such as cache mounts.
+	// step describes the step that made the record. Docker 20.10 has one description for all COPY and WORKDIR steps.
 	step string
 }
 
-// cacheRecords returns the records in BuildKit's cache by their IDs.
-func (e *engine) cacheRecords(ctx context.Context) (map[string]cacheRecord, error) {
+// cacheRecords returns the records in BuildKit's cache by their IDs: all of them, or those matching one of its filters.
+// It asks BuildKit, because Docker 20.10 would also measure all containers and volumes.
+func (e *engine) cacheRecords(ctx context.Context, matching ...string) (map[string]cacheRecord, error) {
 	c, err := e.negotiate(ctx)
 	if err != nil {
 		return nil, err
 	}
-	usage, err := c.client.DiskUsage(ctx, types.DiskUsageOptions{Types: []types.DiskUsageObject{types.BuildCacheObject}})
+	conn, err := c.connectBuildKit()
+	if err != nil {
+		return nil, fmt.Errorf("list the build cache: %w", err)
+	}
+	defer conn.Close()
+	usage, err := control.NewControlClient(conn).DiskUsage(ctx, &control.DiskUsageRequest{Filter: matching},
+		grpc.MaxCallRecvMsgSize(math.MaxInt32))
 	if err != nil {
 		return nil, fmt.Errorf("list the build cache: %w", err)
 	}
 	records := map[string]cacheRecord{}
-	for _, r := range usage.BuildCache {
-		record := cacheRecord{used: r.CreatedAt}
-		if r.LastUsedAt != nil {
-			record.used = *r.LastUsedAt
-		}
-		if r.Type == "regular" || r.Type == "source.local" { // the latter is a copy of the build context
-			record.step = r.Description
-		}
-		records[r.ID] = record
+	for _, r := range usage.Record {
+		records[r.ID] = cacheRecord{used: cmp.Or(r.LastUsedAt, r.CreatedAt).AsTime(), step: r.Description}
 	}
 	return records, nil
 }

@@ -38,11 +38,16 @@ func (b *Builder) pruneSupersededAfterBuilds(ctx context.Context) {
 
 // pruneSuperseded deletes all but the most recently used results of each step of each app.
 func (b *Builder) pruneSuperseded(ctx context.Context) error {
+	if b.limits().CacheAge < 0 {
+		return nil
+	}
 	builds, err := b.cacheUses.update(func(all []period) []period { return all })
 	if err != nil {
 		return err
 	}
-	records, err := b.engine.cacheRecords(ctx)
+	// These are the results of steps and the copies of build contexts. Listing a cache mount would lock it, and a build
+	// that starts meanwhile would get an empty one.
+	records, err := b.engine.cacheRecords(ctx, "type==regular", "type==source.local")
 	if err != nil {
 		return err
 	}

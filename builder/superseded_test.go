@@ -30,7 +30,7 @@ func TestSuperseded(t *testing.T) {
 		{"two apps were building", "make", []cluster.AppKey{"shop", "blog"}, "shop", "make", resultsPerStep, false},
 		{"a record of another program", "make", nil, "shop", "make", resultsPerStep, false},
 		{"builds of an earlier version", "make", []cluster.AppKey{""}, "", "make", resultsPerStep, false},
-		{"cache mounts", "", []cluster.AppKey{"shop"}, "shop", "", resultsPerStep, false},
+		{"records without a description", "", []cluster.AppKey{"shop"}, "shop", "", resultsPerStep, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			records := map[string]cacheRecord{"old": {used: at(0).Add(time.Second), step: tt.step}}
