@@ -254,6 +254,7 @@ var grammars = map[string]func(string) error{
 	"config unset argument 0":       cluster.ValidateConfigKey,
 	"local --env key":               cluster.ValidateConfigKey,
 	"run --env key":                 cluster.ValidateConfigKey,
+	"reviews on --inherit":          func(v string) error { return cluster.ReviewSettings{Inherit: []string{v}}.Validate() },
 	"scale argument 0 type":         func(v string) error { return cluster.ProcessType(v).Validate() },
 	"ps resize argument 0":          func(v string) error { return cluster.ProcessType(v).Validate() },
 	"ps check argument 0":           func(v string) error { return cluster.ProcessType(v).Validate() },

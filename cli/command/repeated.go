@@ -11,7 +11,7 @@ import (
 // commas.
 func (in *Invocation) StringSlice(flag string) []string {
 	var all []string
-	for _, text := range in.Context.StringSlice(flag) {
+	for _, text := range in.flagTexts(flag) {
 		all = append(all, parts(text)...)
 	}
 	return all
@@ -21,7 +21,7 @@ func (in *Invocation) StringSlice(flag string) []string {
 // "ops=viewer,devs=viewer" is two values, "cn=ops,dc=example=viewer" is one.
 func FlagValues[T any](in *Invocation, flag string, read func(string) (T, error)) ([]T, error) {
 	var all []T
-	for _, text := range in.Context.StringSlice(flag) {
+	for _, text := range in.flagTexts(flag) {
 		some, err := readAll(parts(text), read)
 		if err != nil {
 			some, err = readAll([]string{text}, read)
@@ -32,6 +32,21 @@ func FlagValues[T any](in *Invocation, flag string, read func(string) (T, error)
 		all = append(all, some...)
 	}
 	return all, nil
+}
+
+// flagTexts returns the values of a repeatable flag. Those on the command line are read from there, because urfave/cli
+// replaces invalid UTF-8 in a flag that has an alias.
+func (in *Invocation) flagTexts(flag string) []string {
+	var texts []string
+	for _, word := range in.line.Flags {
+		if text, ok := strings.CutPrefix(word, "--"+flag+"="); ok {
+			texts = append(texts, strings.TrimSpace(text))
+		}
+	}
+	if texts == nil { // the environment or a default may have some
+		return in.Context.StringSlice(flag)
+	}
+	return texts
 }
 
 func readAll[T any](texts []string, read func(string) (T, error)) ([]T, error) {

@@ -1,11 +1,14 @@
 package command
 
 import (
+	"context"
+	"io"
 	"slices"
 	"testing"
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -51,5 +54,23 @@ func TestCommasBelongToValuesThatMakeNoSenseInParts(t *testing.T) {
 	}
 	if got := withRepeatedFlag(t, "a, b", "c").StringSlice("x"); !slices.Equal(got, []string{"a", "b", "c"}) {
 		t.Errorf("%q", got)
+	}
+}
+
+func TestARepeatableFlagWithAnAliasKeepsInvalidUTF8(t *testing.T) {
+	var got []string
+	root := &Verb{Name: "paas", Verbs: []*Verb{{Name: "apply", Flags: []cli.Flag{&cli.StringSliceFlag{Name: "file", Aliases: []string{"f"}}},
+		Run: func(_ context.Context, in *Invocation) error {
+			got = in.StringSlice("file")
+			return nil
+		}}}}
+	none := func(string) string { return "" }
+	p := &Program{Root: root, Env: none, Out: display.NewOutput(io.Discard, io.Discard, none)}
+	line, err := Parse(root, []string{"apply", "-f", "caf\xe9.yaml", "--file", "b.yaml"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := p.dispatch(t.Context(), line); err != nil || !slices.Equal(got, []string{"caf\xe9.yaml", "b.yaml"}) {
+		t.Errorf("got %q, %v", got, err)
 	}
 }
