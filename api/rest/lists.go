@@ -67,7 +67,7 @@ func refuseRepeatedParameters(hc huma.Context, next func(huma.Context)) {
 	for _, p := range hc.Operation().Parameters {
 		released := hc.Operation().OperationID == "list-events" && (p.Name == "app" || p.Name == "limit")
 		if len(query[p.Name]) > 1 && !released {
-			setFailure(humaecho.Unwrap(hc), cluster.Invalid("query", "invalid request").
+			setFailure(humaecho.UnwrapV4(hc), cluster.Invalid("query", "invalid request").
 				Because("query.%s is given more than once", p.Name).WithHint("separate the values of a list with commas"))
 			return
 		}

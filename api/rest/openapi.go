@@ -50,7 +50,7 @@ func humaConfig(cfg Config) huma.Config {
 		case *huma.ErrorModel:
 			return invalidRequest(registry, hc, v), nil
 		case *Problem:
-			c := humaecho.Unwrap(hc)
+			c := humaecho.UnwrapV4(hc)
 			logProblem(c.Request().Context(), cfg.Logger, c.Path(), v.cause)
 		}
 		return forClient(hc.Header("User-Agent"), v), nil

@@ -101,7 +101,7 @@ type description struct{ huma.API }
 
 // OpenAPI builds the description of the routes registered so far.
 func (t *Table) OpenAPI() *huma.OpenAPI {
-	api := description{humaecho.New(echo.New(), humaConfig(t.config))}
+	api := description{humaecho.NewV4(echo.New(), humaConfig(t.config))}
 	for _, add := range t.operations {
 		add(api)
 	}
@@ -120,7 +120,7 @@ func (t *Table) register(s *Spec, add func(huma.API)) {
 	load := sync.OnceValue(func() (handler echo.HandlerFunc) {
 		e := echo.New()
 		e.OnAddRouteHandler = func(_ string, _ echo.Route, h echo.HandlerFunc, _ []echo.MiddlewareFunc) { handler = h }
-		add(humaecho.New(e, humaConfig(t.config)))
+		add(humaecho.NewV4(e, humaConfig(t.config)))
 		return handler
 	})
 	t.echo.Add(s.Method, echoPath(s.Path), func(c echo.Context) error { return load()(c) })
@@ -267,7 +267,7 @@ func Stream[I, O any](t *Table, e *Endpoint[I, O], f Format, method any) {
 	t.Bind(&e.Spec, &fn, method)
 	handler := func(_ context.Context, in *I) (*huma.StreamResponse, error) {
 		return &huma.StreamResponse{Body: func(hc huma.Context) {
-			c := humaecho.Unwrap(hc)
+			c := humaecho.UnwrapV4(hc)
 			err := ServeStream(c, f, func(ctx context.Context, w *StreamWriter) error { return fn(ctx, in, w) })
 			if err != nil {
 				setFailure(c, err)

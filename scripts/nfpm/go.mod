@@ -1,6 +1,6 @@
 module paas/scripts/nfpm
 
-go 1.26.8
+go 1.27.4
 
 tool github.com/goreleaser/nfpm/v2/cmd/nfpm
 

@@ -8,8 +8,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
-
-	"paas/identity/release/version"
 )
 
 // maxClientBytes limits the binary for macOS and Windows.
@@ -33,15 +31,6 @@ func output(env []string, program string, args ...string) ([]byte, error) {
 		return nil, fmt.Errorf("%s %s: %w\n%s", program, args[0], err, out)
 	}
 	return out, nil
-}
-
-// checkToolchain refuses a go command that would build binaries with known vulnerabilities.
-func checkToolchain() error {
-	out, err := output(nil, "go", "env", "GOVERSION")
-	if v := strings.TrimSpace(string(out)); version.OutdatedGo(v) {
-		return fmt.Errorf("%s lacks security fixes; install a newer Go, or run: GOTOOLCHAIN=%s make release", v, version.Toolchain)
-	}
-	return err
 }
 
 func (j *job) binaryPath(t target) string { return filepath.Join(j.work, "paas-"+t.goos+"-"+t.goarch) }

@@ -53,9 +53,6 @@ func main() {
 }
 
 func (j *job) run(out string, targets []string) (err error) {
-	if err := checkToolchain(); err != nil {
-		return err
-	}
 	if err := j.prepare(); err != nil {
 		return err
 	}

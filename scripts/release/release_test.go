@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"paas/identity/release"
-	"paas/identity/release/version"
 )
 
 func must[T any](v T, err error) func(*testing.T) T {
@@ -140,16 +139,4 @@ func TestProviderArchiveIsAMirrorThatNodesIgnore(t *testing.T) {
 		sum := strings.Repeat("0", 64) + "  "
 		must(release.ParseManifest(sum + name + "\n" + sum + release.ArchiveName(version, "windows", "amd64") + "\n"))(t)
 	}
-}
-
-func TestAnOutdatedToolchainBuildsNoRelease(t *testing.T) {
-	dir := t.TempDir()
-	t.Setenv("PATH", dir)
-	must(0, os.WriteFile(filepath.Join(dir, "go"), []byte("#!/bin/sh\necho $FAKE_VERSION\n"), 0o755))(t)
-	t.Setenv("FAKE_VERSION", "go1.26.8")
-	if err := new(job).run(dir, nil); err == nil || !strings.Contains(err.Error(), "go1.26.8 lacks security fixes") {
-		t.Errorf("got %v", err)
-	}
-	t.Setenv("FAKE_VERSION", version.Toolchain)
-	must(0, checkToolchain())(t)
 }

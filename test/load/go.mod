@@ -1,6 +1,6 @@
 module load
 
-go 1.26
+go 1.27.4
 
 require github.com/tsenart/vegeta/v12 v12.13.0
 

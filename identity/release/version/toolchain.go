@@ -7,10 +7,10 @@ import (
 )
 
 const (
-	// Toolchain is the oldest version of Go that a release may be built with. It equals the toolchain line of go.mod.
-	Toolchain = "go1.26.12"
-	// nextToolchain is the same for the next major version, whose first patches have the same vulnerabilities.
-	nextToolchain = "go1.27.4"
+	// Toolchain is the oldest version of Go that builds paas. It equals the go line of go.mod.
+	Toolchain = "go1.27.4"
+	// previousToolchain is the first patch of the previous major version that has the same security fixes.
+	previousToolchain = "go1.26.12"
 
 	// RebuildHint tells how to replace a binary for which OutdatedGo is true.
 	RebuildHint = "build it again, and install that binary: GOTOOLCHAIN=" + Toolchain + " make install"
@@ -19,8 +19,8 @@ const (
 // OutdatedGo reports whether a result of runtime.Version lacks security fixes. It is false for an unknown version.
 func OutdatedGo(v string) bool {
 	v, oldest := goNumber(v), goNumber(Toolchain)
-	if next := goNumber(nextToolchain); semver.MajorMinor(v) == semver.MajorMinor(next) {
-		oldest = next
+	if previous := goNumber(previousToolchain); semver.MajorMinor(v) == semver.MajorMinor(previous) {
+		oldest = previous
 	}
 	return semver.IsValid(v) && semver.Compare(v, oldest) < 0
 }
