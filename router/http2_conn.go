@@ -128,9 +128,8 @@ func (s *http2Conn) greet() error {
 // end sends GOAWAY after an error and waits for the streams. It reports whether the client must still read a GOAWAY,
 // and may still be sending.
 func (s *http2Conn) end(err error) (told bool) {
-	var broken http2.ConnectionError
 	code := http2.ErrCodeNo
-	if errors.As(err, &broken) {
+	if broken, ok := errors.AsType[http2.ConnectionError](err); ok {
 		code = http2.ErrCode(broken)
 	} else if errors.Is(err, http2.ErrFrameTooLarge) {
 		code = http2.ErrCodeFrameSize

@@ -38,8 +38,7 @@ func (r *Registry) Read(ctx context.Context, image cluster.Image, take func(Piec
 	}
 	for _, f := range files {
 		if err := take(Piece{f.content, f.size, f.content.Verified(f, f.size)}); err != nil {
-			var wrong *cluster.DigestError
-			if errors.As(err, &wrong) {
+			if _, ok := errors.AsType[*cluster.DigestError](err); ok {
 				return s.judge(f.content, err)
 			}
 			return err

@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -92,10 +93,8 @@ func (v *Verb) sub(name string) *Verb {
 		if s.Name == name {
 			return s
 		}
-		for _, a := range s.Aliases {
-			if a == name {
-				return s
-			}
+		if slices.Contains(s.Aliases, name) {
+			return s
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -29,8 +30,8 @@ type dialect struct {
 
 // secret returns shell code for the first variable that is set, or that names a file with the suffix _FILE.
 func secret(names ...string) (code string) {
-	for i := len(names) - 1; i >= 0; i-- {
-		code = fmt.Sprintf(`${%s:-$(cat "${%[1]s_FILE:-/dev/null}" | grep . || printf %%s "%s")}`, names[i], code)
+	for _, name := range slices.Backward(names) {
+		code = fmt.Sprintf(`${%s:-$(cat "${%[1]s_FILE:-/dev/null}" | grep . || printf %%s "%s")}`, name, code)
 	}
 	return `"` + code + `"`
 }

@@ -17,8 +17,7 @@ import (
 
 // CodeOf returns the code of an API error, or "".
 func CodeOf(err error) string {
-	var e *cluster.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*cluster.Error](err); ok {
 		return e.Code
 	}
 	return ""

@@ -103,8 +103,7 @@ func (u refUpdate) validate(app *cluster.App, record *cluster.Repository, all []
 	if !deploy.HashRE().MatchString(u.Old) || !deploy.HashRE().MatchString(u.New) {
 		return cluster.Invalid("push", "the push is malformed")
 	}
-	var unfit *cluster.Error
-	if errors.As(u.move().Validate(), &unfit) {
+	if unfit, ok := errors.AsType[*cluster.Error](u.move().Validate()); ok {
 		return unfit
 	}
 	if branch, isBranch := strings.CutPrefix(u.Name, "refs/heads/"); isBranch && u.deletes() && app.Deploys(branch) &&

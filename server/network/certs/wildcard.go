@@ -109,8 +109,7 @@ func (w *wildcardRenewer) reconcile(ctx context.Context, st *cluster.State, now 
 		_, err = w.Store.Propose(after, command.DeleteFile{By: control.Platform(), Key: key})
 		return err
 	}
-	var counted *validationError
-	if !errors.As(err, &counted) {
+	if _, ok := errors.AsType[*validationError](err); !ok {
 		orders = past.Refuse(time.Now())
 	}
 	orders.Problem = err.Error()
