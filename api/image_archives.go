@@ -44,10 +44,17 @@ var deployArchiveRoute = rest.Spec{
 	Accepts: []string{binaryType, "application/x-tar", gzipType}, Unlimited: true,
 	Rule: rest.AgentsWrite(rest.OnApp(cluster.RoleDeveloper)),
 	Describe: func(op *huma.Operation, r huma.Registry) {
-		r.Schema(reflect.TypeFor[DeployArchive](), true, "DeployArchive")
 		op.Parameters = append(op.Parameters, &huma.Param{Name: archiveOptionsHeader, In: "header",
-			Description: "DeployArchive as URL-encoded JSON", Schema: &huma.Schema{Type: huma.TypeString}})
+			Description: "DeployArchive as URL-encoded JSON", Schema: &huma.Schema{Type: huma.TypeString},
+			Extensions: embeddedJSON[DeployArchive](r)})
 	},
+}
+
+// embeddedJSON returns an extension that refers to the schema of JSON in a header or a part. Without a reference, huma
+// would omit the schema.
+func embeddedJSON[T any](r huma.Registry) map[string]any {
+	t := reflect.TypeFor[T]()
+	return map[string]any{"x-embedded-json": r.Schema(t, true, t.Name())}
 }
 
 func addImageArchiveRoutes(t *rest.Table, s ImageArchiveService) {

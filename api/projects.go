@@ -57,9 +57,7 @@ var (
 		Method: http.MethodPost, Path: "/v1/apps/{app}/apply", Name: "apply-service",
 		Summary: "Release a service of a project (parts: service, as JSON: ApplyService; source, an optional gzipped tar)",
 		Accepts: []string{formType}, Unlimited: true, Rule: rest.AgentsWrite(rest.OnApp(cluster.RoleDeveloper)),
-		Describe: func(_ *huma.Operation, r huma.Registry) {
-			r.Schema(reflect.TypeFor[ApplyService](), true, "ApplyService")
-		},
+		Describe: func(op *huma.Operation, r huma.Registry) { op.Extensions = embeddedJSON[ApplyService](r) },
 	}
 	exportProjectRoute = rest.Declare[exportInput, *ProjectExport]("GET /v1/projects/export", "export-project",
 		"Describe apps as a Compose project", rest.Filtered(cluster.RoleViewer))

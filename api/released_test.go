@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"slices"
 	"strings"
@@ -159,6 +160,9 @@ func (c *contract) limits(name string, old, now schema) {
 	}
 	for _, limit := range []string{"minimum", "minLength", "minItems", "maximum", "maxLength", "maxItems"} {
 		before, limited := old[limit].(float64)
+		if limit == "maximum" && strings.HasSuffix(name, ".port_variable") {
+			before, limited = math.MaxUint16, true // released servers decode it as a uint16, but their documents omit that
+		}
 		after, ok := now[limit].(float64)
 		if tighter := after < before == strings.HasPrefix(limit, "max"); ok && (!limited || after != before && tighter) {
 			c.broken("%s: %s is %v now", name, limit, after)
