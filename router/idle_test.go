@@ -20,6 +20,7 @@ import (
 	"golang.org/x/net/http2"
 
 	"paas/cluster"
+	"paas/internal/testutil/memnet"
 )
 
 // bubble is a router in fake time: its clients and replicas sit at pipes.
@@ -72,6 +73,7 @@ func serveBubble(t *testing.T, h http.Handler, test func(*testing.T, *bubble)) {
 	cancel()
 	_ = replica.Close()
 	b.r.replicas.CloseIdle()
+	memnet.AwaitLingeringClose()
 }
 
 func (b *bubble) connect() net.Conn { return b.connectTo("a.localhost") }

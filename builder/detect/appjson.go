@@ -131,7 +131,7 @@ func jsonError(data []byte, err error) error {
 	case errors.As(err, &syntax):
 		line = 1 + bytes.Count(data[:min(int(syntax.Offset), len(data))], []byte("\n"))
 		e := FailedAt(AppJSONFile, line, "%s", syntax).Wrap(err)
-		switch r, _ := utf8.DecodeRune(data[max(min(int(syntax.Offset), len(data))-1, 0):]); {
+		switch r, _ := utf8.DecodeLastRune(data[:min(int(syntax.Offset), len(data))]); {
 		case strings.ContainsRune(typographicQuotes, r):
 			return FailedAt(AppJSONFile, line, "%c is a typographic quote", r).WithHint(straightHint).Wrap(err)
 		case r == '/' || r == '#':

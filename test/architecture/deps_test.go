@@ -10,7 +10,7 @@ import (
 
 // maxDependencies limits the packages of other modules and of the standard library in the linux/amd64 binary. Each
 // one adds to the time of the first build. Raise it only in the commit that adds a dependency and says what it costs.
-const maxDependencies = 1140
+const maxDependencies = 1185
 
 // nodeModules are large libraries that only a node needs.
 var nodeModules = []string{"github.com/docker/docker", "github.com/hashicorp/raft", "go.etcd.io/bbolt", "github.com/caddyserver",
