@@ -45,7 +45,7 @@ make_node() {
   cp -a "$npm" "$to/lib/node_modules/npm"
   ln -s ../lib/node_modules/npm/bin/npm-cli.js "$to/bin/npm"
   ln -s ../lib/node_modules/npm/bin/npx-cli.js "$to/bin/npx"
-  make_node_image node:20-slim debian:bookworm-slim
+  make_node_image node:20-slim debian:bookworm-slim "$(apt_install libatomic1)" # Node 26 links it
 }
 
 make_newnode() {
