@@ -2,12 +2,13 @@
 // the checks in statements.go.
 //
 // Run separately, both would parse and type-check every dependency, and Staticcheck would also compile the tests.
-// A //lint:ignore comment works only for unused code (U1000).
+// A comment "//lint:ignore CHECK REASON" suppresses a finding of Staticcheck on the next line.
 package main
 
 import (
 	"encoding/json"
 	"fmt"
+	"go/token"
 	"log"
 	"os"
 	"slices"
@@ -31,7 +32,7 @@ func main() {
 	})
 	for _, check := range slices.Concat(simple.Analyzers, staticcheck.Analyzers, stylecheck.Analyzers) {
 		if !check.Doc.NonDefault {
-			analyzers = append(analyzers, check.Analyzer)
+			analyzers = append(analyzers, honorIgnores(check.Analyzer))
 		}
 	}
 	if path := os.Args[len(os.Args)-1]; strings.HasSuffix(path, ".cfg") {
@@ -45,6 +46,37 @@ func main() {
 		}
 	}
 	unitchecker.Main(analyzers...)
+}
+
+// honorIgnores makes a check omit the findings that a comment suppresses, which Staticcheck leaves to its driver.
+func honorIgnores(check *analysis.Analyzer) *analysis.Analyzer {
+	run := check.Run
+	check.Run = func(pass *analysis.Pass) (any, error) {
+		report := pass.Report
+		pass.Report = func(d analysis.Diagnostic) {
+			if !isIgnored(pass, d.Pos) {
+				report(d)
+			}
+		}
+		return run(pass)
+	}
+	return check
+}
+
+func isIgnored(pass *analysis.Pass, finding token.Pos) bool {
+	for _, file := range pass.Files {
+		if finding < file.FileStart || finding > file.FileEnd {
+			continue
+		}
+		for _, group := range file.Comments {
+			last := group.List[len(group.List)-1]
+			if strings.HasPrefix(last.Text, "//lint:ignore "+pass.Analyzer.Name+" ") &&
+				pass.Fset.Position(last.Pos()).Line+1 == pass.Fset.Position(finding).Line {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func readConfig(path string) (config unitchecker.Config, err error) {

@@ -18,6 +18,7 @@ import (
 
 // NewKey generates a key for backups, in the format of the program age.
 func NewKey() (cluster.Redacted, error) {
+	//lint:ignore SA1019 Released versions of paas must be able to read the key, and they know only this kind.
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
 		return "", fmt.Errorf("generate backup key: %w", err)

@@ -23,3 +23,11 @@ func forgotten() {} // want func forgotten is unused
 
 // The check of names is not a default one.
 func used_by_a_test() {}
+
+func Ignore() {
+	//lint:ignore SA1019 It has no replacement.
+	library.Old()
+	library.Old() // want is deprecated
+	//lint:ignore SA4017 This names another check.
+	library.Old() // want is deprecated
+}
