@@ -3,6 +3,7 @@ module paas
 go 1.27.4
 
 require (
+	charm.land/cvt v1.0.0
 	filippo.io/age v1.4.0
 	github.com/BurntSushi/toml v1.6.0
 	github.com/Masterminds/semver/v3 v3.5.0
@@ -13,7 +14,6 @@ require (
 	github.com/caddyserver/certmagic v0.25.6
 	github.com/charmbracelet/ultraviolet v0.0.0-20261229025949-248a43a2084f
 	github.com/charmbracelet/x/ansi v0.12.4
-	github.com/charmbracelet/x/vt v0.1.2
 	github.com/chromedp/cdproto v0.162.8
 	github.com/chromedp/chromedp v0.25.0
 	github.com/coder/websocket v1.8.17

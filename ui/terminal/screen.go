@@ -6,14 +6,14 @@ import (
 	"image/color"
 	"strings"
 
+	"charm.land/cvt"
 	uv "github.com/charmbracelet/ultraviolet"
 	"github.com/charmbracelet/x/ansi"
-	"github.com/charmbracelet/x/vt"
 )
 
 // linesOf renders a terminal's screen as lines of HTML. Inline styles are forbidden, so colours are classes: the
 // sixteen ANSI colours, and the nearest of them for any other.
-func linesOf(screen *vt.Emulator) []string {
+func linesOf(screen *cvt.Emulator) []string {
 	lines, cursor := make([]string, screen.Height()), screen.CursorPosition()
 	for y := range lines {
 		column := noCursor
@@ -26,7 +26,7 @@ func linesOf(screen *vt.Emulator) []string {
 }
 
 // takeScrollback renders the lines that have left the screen since the last call. The browser keeps them.
-func takeScrollback(screen *vt.Emulator) (lines []string) {
+func takeScrollback(screen *cvt.Emulator) (lines []string) {
 	for _, line := range screen.Scrollback().Lines() {
 		lines = append(lines, lineOf(len(line), noCursor, line.At))
 	}
@@ -35,7 +35,7 @@ func takeScrollback(screen *vt.Emulator) (lines []string) {
 }
 
 // resize changes the size of a screen. The emulator cuts off the last rows, so the cursor's row is scrolled up first.
-func resize(screen *vt.Emulator, columns, rows int) {
+func resize(screen *cvt.Emulator, columns, rows int) {
 	if over := screen.CursorPosition().Y + 1 - rows; over > 0 && !screen.IsAltScreen() {
 		_, _ = screen.WriteString(ansi.ScrollUp(over)) // fails only after the shell has exited
 	}

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/charmbracelet/x/vt"
+	"charm.land/cvt"
 	"github.com/coder/websocket"
 	"golang.org/x/sync/errgroup"
 
@@ -74,7 +74,7 @@ type shell struct {
 	frames chan mesh.Frame
 
 	mu      sync.Mutex
-	screen  *vt.Emulator  // guarded by mu, but for Read
+	screen  *cvt.Emulator // guarded by mu, but for Read
 	changed chan struct{} // capacity 1: the screen has changed
 
 	sending sync.Mutex // taken before mu
@@ -100,7 +100,7 @@ func (h handler) terminal(w http.ResponseWriter, r *http.Request) {
 	}
 	defer func() { _ = conn.CloseNow() }() // the close handshake is below
 	g, ctx := errgroup.WithContext(r.Context())
-	s := &shell{conn: conn, frames: make(chan mesh.Frame), screen: vt.NewEmulator(80, 24),
+	s := &shell{conn: conn, frames: make(chan mesh.Frame), screen: cvt.NewEmulator(80, 24),
 		changed: make(chan struct{}, 1), more: make(chan struct{}, 1)}
 	s.screen.SetScrollbackSize(scrollbackLines)
 	conn.SetReadLimit(2 * maxTyped) // JSON escapes make a paste longer
@@ -219,10 +219,10 @@ type input struct {
 
 // keys maps the browser's key names to the emulator's codes.
 func keys() map[string]rune {
-	return map[string]rune{"Enter": vt.KeyEnter, "Backspace": vt.KeyBackspace, "Tab": vt.KeyTab, "Escape": vt.KeyEscape,
-		"Delete": vt.KeyDelete, "Insert": vt.KeyInsert,
-		"ArrowUp": vt.KeyUp, "ArrowDown": vt.KeyDown, "ArrowLeft": vt.KeyLeft, "ArrowRight": vt.KeyRight,
-		"Home": vt.KeyHome, "End": vt.KeyEnd, "PageUp": vt.KeyPgUp, "PageDown": vt.KeyPgDown}
+	return map[string]rune{"Enter": cvt.KeyEnter, "Backspace": cvt.KeyBackspace, "Tab": cvt.KeyTab, "Escape": cvt.KeyEscape,
+		"Delete": cvt.KeyDelete, "Insert": cvt.KeyInsert,
+		"ArrowUp": cvt.KeyUp, "ArrowDown": cvt.KeyDown, "ArrowLeft": cvt.KeyLeft, "ArrowRight": cvt.KeyRight,
+		"Home": cvt.KeyHome, "End": cvt.KeyEnd, "PageUp": cvt.KeyPgUp, "PageDown": cvt.KeyPgDown}
 }
 
 // pasted ends lines as the Enter key does. It removes escapes, with which a text could end a bracketed paste early.
@@ -255,15 +255,15 @@ func (s *shell) listen(ctx context.Context) error {
 			s.screen.Paste(pasted.Replace(in.Paste))
 			s.mu.Unlock()
 		case in.Key != "":
-			key := vt.KeyPressEvent{Code: codes[in.Key]}
+			key := cvt.KeyPressEvent{Code: codes[in.Key]}
 			if key.Code == 0 && len(in.Key) == 1 {
 				key.Code = rune(strings.ToLower(in.Key)[0])
 			}
 			if in.Ctrl {
-				key.Mod |= vt.ModCtrl
+				key.Mod |= cvt.ModCtrl
 			}
 			if in.Alt {
-				key.Mod |= vt.ModAlt
+				key.Mod |= cvt.ModAlt
 			}
 			s.mu.Lock()
 			s.screen.SendKey(key)
