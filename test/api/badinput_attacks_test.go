@@ -561,7 +561,7 @@ func (d *description) inBody(base attack, s schema, root any) []*attack {
 // quoted is v as a JSON string, with bytes that are no UTF-8 kept.
 func quoted(v string) string {
 	text, _ := json.Marshal(v)
-	return strings.ReplaceAll(string(text), `bad\ufffd\ufffd`, "bad\xff\xfe")
+	return strings.ReplaceAll(string(text), "bad\ufffd\ufffd", "bad\xff\xfe")
 }
 
 func isFolder(text string) bool {
