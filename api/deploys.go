@@ -231,9 +231,10 @@ func serveDeploy(c echo.Context, s DeployService, dryRun bool) error {
 		return err
 	}
 	acceptUpload(c)
-	in := DeploySource{Archive: r.Body, Commit: r.Header.Get(commitHeader), CommitInfo: info, Description: description, Settings: settings,
+	in := DeploySource{Commit: r.Header.Get(commitHeader), CommitInfo: info, Description: description, Settings: settings,
 		Canary: r.Header.Get(canaryHeader), AppFolder: appFolder, Fresh: fresh, NoTest: noTest, DryRun: dryRun, Rehearse: rehearse}
 	return rest.ServeStream(c, rest.NDJSON, func(ctx context.Context, w *rest.StreamWriter) error {
+		in.Archive = uploadReader(r.Body, r, w)
 		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.DeploySource(ctx, rest.AppOf(c), in, report)
 		})

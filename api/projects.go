@@ -135,6 +135,9 @@ func serveApply(c echo.Context, s ComposeService) error {
 		return cluster.Invalid("body", "invalid request").Because("only the part source may follow service").Wrap(err)
 	}
 	return rest.ServeStream(c, rest.NDJSON, func(ctx context.Context, w *rest.StreamWriter) error {
+		if in.Source != nil {
+			in.Source = uploadReader(in.Source, c.Request(), w)
+		}
 		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.ApplyService(ctx, rest.AppOf(c), in, report)
 		})

@@ -18,6 +18,7 @@ import (
 	"paas/api/mesh"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/internal/testutil/memnet"
 )
 
 // patient takes longer than a request's body may.
@@ -64,6 +65,44 @@ func TestLongWorkIsNotCutOverHTTP1(t *testing.T) {
 		_ = client.Close()
 		_ = l.Close()
 		_ = srv.Close()
+	})
+}
+
+func TestAPausedUploadGetsHeartbeatsOverHTTP1(t *testing.T) {
+	h, _, err := NewHandler(HandlerConfig{Services: apitest.Services(&fake{
+		deploy: func(_ context.Context, in DeploySource, _ func(Progress)) (*DeployResult, error) {
+			_, err := io.Copy(io.Discard, in.Archive)
+			return nil, err
+		}}), Authenticate: func(context.Context, string) (rest.Actor, error) {
+		return rest.Actor{Name: "root", Scope: cluster.ScopeAdmin}, nil
+	}, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		client, conn := net.Pipe()
+		l := mesh.NewHandover(&net.TCPAddr{})
+		go l.Give(conn)
+		srv := &http.Server{Handler: h}
+		go srv.Serve(l)
+		defer memnet.AwaitLingeringClose()
+		defer srv.Close()
+		defer client.Close()
+		if _, err := io.WriteString(client, "POST /v1/apps/blog/deploys HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer x\r\n"+
+			"Content-Type: application/gzip\r\nTransfer-Encoding: chunked\r\nExpect: 100-continue\r\n\r\n"); err != nil {
+			t.Fatal(err)
+		}
+		responses := bufio.NewReader(client)
+		if res, err := http.ReadResponse(responses, nil); err != nil || res.StatusCode != http.StatusContinue {
+			t.Fatalf("the first response is %+v, %v", res, err)
+		}
+		res, err := http.ReadResponse(responses, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if line, err := bufio.NewReader(res.Body).ReadString('\n'); line != "\n" {
+			t.Errorf("got %q, %v; want a heartbeat", line, err)
+		}
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/labstack/echo/v4"
@@ -24,7 +25,7 @@ func serveUpload(c echo.Context, work func(context.Context, io.Reader, func(Prog
 	return rest.ServeStream(c, rest.NDJSON, func(ctx context.Context, w *rest.StreamWriter) error {
 		lingers := false
 		err := serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
-			res, err := work(ctx, r.Body, report)
+			res, err := work(ctx, uploadReader(r.Body, r, w), report)
 			small := r.ContentLength >= 0 && r.ContentLength <= rest.MaxJSONBody
 			if lingers = err != nil && r.ProtoMajor == 1 && !small; lingers {
 				w.Begin() // an ordinary error response would be sent only after the wait
@@ -48,6 +49,27 @@ func acceptUpload(c echo.Context) {
 		// The client waits for leave to upload, which a first report would withhold.
 		c.Response().Writer.WriteHeader(http.StatusContinue)
 	}
+}
+
+// uploadReader wraps body, which reads from r, whose response is w. After "Expect: 100-continue", net/http cannot send the
+// header of an HTTP/1 response while a Read waits, so a pause of the sender would also stop the heartbeats. For a body of
+// unknown length, which may come from a slow program, the response therefore begins before the first Read.
+func uploadReader(body io.Reader, r *http.Request, w *rest.StreamWriter) io.Reader {
+	if r.ProtoMajor > 1 || r.ContentLength >= 0 || r.Header.Get("Expect") == "" {
+		return body
+	}
+	return announcedReader{body, sync.OnceFunc(w.Begin)}
+}
+
+// announcedReader calls announce before each Read.
+type announcedReader struct {
+	body     io.Reader
+	announce func()
+}
+
+func (r announcedReader) Read(p []byte) (int, error) {
+	r.announce()
+	return r.body.Read(p)
 }
 
 // upload sends a body of any size, and follows the progress. If reading the body fails, that is the error. It does
