@@ -20,6 +20,10 @@ import (
 	"paas/internal/testutil/heldport"
 )
 
+// storeFiles are the open files of the stores of logs and metrics. Those keep all parts of each retained day open, and
+// merge small parts at long intervals.
+const storeFiles = "open files of logs and metrics"
+
 // profiledHost is a host whose program also serves Go's profiles.
 type profiledHost struct {
 	*host
@@ -63,7 +67,13 @@ func (h profiledHost) resourceUse() resourceUse {
 		}
 		files, _ := os.ReadDir(dir + "/fd")
 		use["processes"]++
-		use["open files"] += int64(len(files))
+		for _, f := range files {
+			if path, _ := os.Readlink(dir + "/fd/" + f.Name()); strings.HasPrefix(path, filepath.Join(h.data, "telemetry")) {
+				use[storeFiles]++
+			} else {
+				use["open files"]++
+			}
+		}
 		use["memory KiB"] += h.numberIn(string(status), `RssAnon:\s+(\d+)`)
 	}
 	for _, kind := range []string{"container", "image", "volume", "network"} {
