@@ -128,3 +128,25 @@ func TestASuccessorThatFitsInItsPredecessorsPlaceIsNotCalledUnplaced(t *testing.
 		return s.deployment(id).State == cluster.DeploymentSucceeded
 	})
 }
+
+func TestTwoSuccessorsDoNotShareTheRoomOfOnePredecessor(t *testing.T) {
+	s := newSim(t)
+	node := s.node("n1", "a", memory(200))
+	s.deployRelease(s.app("blog", formation{"web": 2}), fine, sized(100, 0))
+	s.settle()
+	end := func(instance string, state cluster.AllocationState) {
+		id := s.find("blog", instance).ID
+		s.change(func(d *cluster.Draft) { s.move(d, id, cluster.DesiredStop, cluster.DesiredRun) })
+		stopping, _ := s.state.Allocation(id)
+		s.observe(stopping, cluster.Observation{State: state})
+	}
+	end("web.1", cluster.AllocationFailed)
+	s.scale("blog", "web", 3)
+	s.change(func(d *cluster.Draft) { // it gets the room of web.1
+		s.commitPlacement(d, cluster.Placement{App: "blog", Type: "web", Slot: 3, Attempt: 1, Release: 1, Node: node})
+	})
+	end("web.2", cluster.AllocationStopped)
+	if plan := s.decide(); len(plan.Place) != 1 {
+		t.Errorf("want one placement, got %+v", plan.Place)
+	}
+}

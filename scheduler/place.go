@@ -58,7 +58,8 @@ func (p *pass) placeNeeds() {
 
 // place puts n on a host and reserves its share.
 func (p *pass) place(n *need, host int) {
-	if n.group.placed++; n.last == nil || n.last.a.Live() || n.last.a.Node != p.world.hosts[host].node.ID {
+	n.group.placed++
+	if n.last == nil || n.last.a.Live() || n.last.a.Node != p.world.hosts[host].node.ID || p.gaveAway(n.last) {
 		p.newcomers = append(p.newcomers, host)
 	}
 	p.world.take(n.group, host)
