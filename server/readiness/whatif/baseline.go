@@ -129,7 +129,10 @@ func (b *baseline) steadyReplicas(d *cluster.Draft, app *cluster.App, current *c
 			continue
 		}
 		kept := *a
-		kept.Release, kept.Generation, kept.Moves = app.Current, app.Generation[a.Type], ""
+		kept.Release, kept.Generation = app.Current, app.Generation[a.Type]
+		if source, err := b.st.Allocation(a.Moves); err != nil || !b.lingers(source, app, all) {
+			kept.Moves = "" // otherwise it decides which of the two counts for the zone rule
+		}
 		if !a.Finished() {
 			kept.Observed = cluster.Observation{State: cluster.AllocationHealthy, StartedAt: since, HealthySince: since,
 				UsedBytes: a.Observed.UsedBytes}

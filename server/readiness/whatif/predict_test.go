@@ -76,6 +76,18 @@ func TestPredictions(t *testing.T) {
 			w.PutAllocation(double)
 			w.web("shop", 6, 400)
 		}, "lose node=h1", "{shop web 6 5 [6]|web has 4 of 6"},
+		"a moved replica that lingers": {"aabbcc", func(w *world) {
+			w.web("shop", 5, 600)
+			for _, id := range []cluster.NodeID{"h2", "h6"} {
+				w.editNode(id, func(n *cluster.Node) { n.Cordoned = true })
+			}
+			w.settle()
+			w.editNode("h2", func(n *cluster.Node) { n.Cordoned, n.MemoryBytes = false, 2<<30 })
+			moved := *w.State().AllocationsOn("h5")[0]
+			moved.ID, moved.Node, moved.Attempt, moved.Moves, moved.HealthyAt = "a-99", "h2", 2, moved.ID, scale.Now()
+			w.PutAllocation(moved)
+			w.web("shop", 8, 600)
+		}, "lose node=h6", "{shop web 8 4 [5 6 7 8]"},
 		"a temporary app": {"abc", func(w *world) {
 			w.web("shop", 6, 400)
 			w.editApp("shop", func(a *cluster.App) { a.Child = &cluster.Child{} })
