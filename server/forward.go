@@ -94,8 +94,14 @@ func (f *forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case at.Term != nil:
 		f.lead(w, r)
 	default:
-		f.proxy.ServeHTTP(w, r)
+		f.forward(w, r)
 	}
+}
+
+// forward passes a request on to the leader, which may respond before an upload has ended.
+func (f *forwarder) forward(w http.ResponseWriter, r *http.Request) {
+	_ = http.NewResponseController(w).EnableFullDuplex() // only HTTP/1 needs it
+	f.proxy.ServeHTTP(w, r)
 }
 
 // leaderWait returns how long a request may wait for a leader. Git must get the reason before it gives up.
@@ -131,7 +137,7 @@ func (f *forwarder) lead(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	body.attach(r)
-	f.proxy.ServeHTTP(w, r)
+	f.forward(w, r)
 }
 
 // refuse answers with err, to git in a form that it shows.
