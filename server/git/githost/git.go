@@ -243,6 +243,12 @@ func (g *Host) receive(w http.ResponseWriter, r *http.Request, app *cluster.App,
 		}
 		return err
 	})
+	if p.actor.GitOnly && r.TLS != nil {
+		// This push came over SSH to another server. Its body may stay open until the client has the result, and after
+		// "Expect: 100-continue", net/http cannot send the header of a response while a Read waits.
+		w.WriteHeader(http.StatusContinue)
+		out.begin()
+	}
 	g.serve(ctx, out, body, g.repos.Command(ctx, env, "receive-pack", "--stateless-rpc", repo))
 }
 
@@ -296,6 +302,13 @@ type flushWriter struct {
 // piece, gone when somebody hung up.
 func answerTo(w http.ResponseWriter, gone func(), settle func() error) *flushWriter {
 	return &flushWriter{w: w, rc: http.NewResponseController(w), gone: gone, settle: settle}
+}
+
+// begin sends the header of a successful response.
+func (f *flushWriter) begin() {
+	f.said = true
+	_ = f.rc.EnableFullDuplex() // only HTTP/1 needs it
+	_ = f.rc.Flush()            // the next write fails too
 }
 
 func (f *flushWriter) Write(p []byte) (int, error) {
