@@ -72,8 +72,6 @@ func (l *loader) confineReference(use, dir, name string) error {
 	switch {
 	case remoteRE().MatchString(name):
 		return refusal.Because("remote files are not supported")
-	case !filepath.IsAbs(path):
-		return refusal.Because("in a nested include, it would start outside the repository").WithHint("move that include to the main file")
 	case homeRE().MatchString(name) || l.confine(path) != nil:
 		return refusal.Because("it is outside the repository")
 	}
@@ -93,10 +91,9 @@ func (l *loader) confineInclude(include types.IncludeConfig, in scope) (err erro
 		err = l.confine(filepath.Dir(joinRelative(in.dir, include.Path[0])))
 	}
 	check(in.dir, include.ProjectDirectory)
-	check(in.workingDir, include.ProjectDirectory)
 	for _, name := range include.EnvFile {
 		if name != "/dev/null" {
-			check(in.workingDir, name)
+			check(in.dir, name)
 		}
 	}
 	return err

@@ -77,6 +77,8 @@ func TestFilesOutsideTheProjectNeedAFlag(t *testing.T) {
 		"reset":             {main: "<<: {include: [../out/c.yaml]}\ninclude: !reset []"},
 		"included env_file": {main: "include: [{path: b.yaml, env_file: link}]", "b.yaml": withKeys("user: $K")},
 		"nested env_file":   {main: "include: [s/b.yaml]", "s/b.yaml": "include: [{path: c.yaml, env_file: ../link}]", "s/c.yaml": withKeys("user: $K")},
+		"deep env_file": {main: "include: [s/b.yaml]", "s/b.yaml": "include: [t/c.yaml]",
+			"s/t/c.yaml": "include: [{path: d.yaml, env_file: ../../link}]", "s/t/d.yaml": withKeys("user: $K")},
 		"project_directory": {main: "include: [{path: b.yaml, project_directory: ../out}]", "b.yaml": "include: [c.yaml]"},
 		"included variable": {main: "include: [{path: b.yaml, env_file: e1}, {path: b.yaml, env_file: e2}]", "b.yaml": "include: [$D/c.yaml]",
 			"e1": "D=../out", "e2": "D=.", "c.yaml": withKeys("")},

@@ -1,12 +1,10 @@
 package compose
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -30,9 +28,8 @@ const maxVisits = 10 * maxDocuments
 
 // scope is the context in which compose-go loads a file.
 type scope struct {
-	// dir is the base for Compose files, and workingDir that for env_file and project_directory. In a nested include
-	// they can be relative, and then start at the directory of the process.
-	dir, workingDir string
+	// dir is the absolute directory at which relative paths start.
+	dir string
 	// env has the variables of includes, with their marks.
 	env map[string]string
 	// extended is set for a file that is only read for extends.
@@ -53,7 +50,7 @@ func (l *loader) readIncludes() error {
 	// Only compose-go's own pass decides which variables are unset.
 	defer func(known map[string]api.ServiceVariable) { l.variables = known }(l.variables)
 	l.variables = map[string]api.ServiceVariable{}
-	top := scope{dir: l.root, workingDir: l.root, env: map[string]string{"COMPOSE_PROJECT_NAME": string(l.Project.Name)}}
+	top := scope{dir: l.root, env: map[string]string{"COMPOSE_PROJECT_NAME": string(l.Project.Name)}}
 	for _, d := range slices.Clone(l.documents) {
 		if err := l.follow(d, top); err != nil {
 			return err
@@ -174,7 +171,7 @@ func (l *loader) followInclude(value any, in scope) (err error) {
 		files = nil
 		for _, name := range include.EnvFile {
 			if name != "/dev/null" {
-				files = append(files, joinRelative(in.workingDir, name))
+				files = append(files, joinRelative(in.dir, name))
 			}
 		}
 	}
@@ -189,23 +186,12 @@ func (l *loader) followInclude(value any, in scope) (err error) {
 	return nil
 }
 
-// enter returns the directories of an include.
+// enter returns the scope of an include, without its variables.
 func (in scope) enter(include types.IncludeConfig) scope {
-	named := include.ProjectDirectory
-	if filepath.IsAbs(named) {
-		return scope{dir: named, workingDir: named}
+	if include.ProjectDirectory == "" {
+		return scope{dir: filepath.Dir(joinRelative(in.dir, include.Path[0]))}
 	}
-	dir := filepath.Join(in.workingDir, named)
-	if named == "" {
-		named = joinRelative(in.dir, include.Path[0])
-		dir = filepath.Dir(named)
-	}
-	base := joinRelative(in.dir, named)
-	if info, err := os.Stat(base); err != nil || !info.IsDir() {
-		base = joinRelative(in.dir, filepath.Dir(named))
-	}
-	rel, _ := filepath.Rel(in.dir, base) // "" if there is none
-	return scope{dir: dir, workingDir: cmp.Or(rel, base)}
+	return scope{dir: joinRelative(in.dir, include.ProjectDirectory)}
 }
 
 // joinRelative does not clean an absolute path, because ".." after a link leads elsewhere for the operating system.
@@ -223,13 +209,6 @@ func (l *loader) visit(path, use string, in scope) error {
 		return l.budget.err
 	}
 	l.visited[key] = true
-	if !filepath.IsAbs(path) {
-		dir, err := os.Getwd()
-		if err != nil {
-			return fmt.Errorf("get the current directory: %w", err)
-		}
-		path = filepath.Join(realPath(dir), path)
-	}
 	if _, virtual := l.virtual[path]; virtual { // compose-go would read the disk instead
 		return invalid("%s cannot be included or extended", l.shown(path)).Because("it belongs to the template")
 	}
@@ -251,8 +230,8 @@ func (l *loader) visit(path, use string, in scope) error {
 func (l *loader) readIncludedEnv(files []string, outer map[string]string) (map[string]string, error) {
 	env := map[string]string{}
 	for _, name := range files {
-		path, err := filepath.Abs(name)
-		if err != nil || !l.needsReading(path) {
+		path := filepath.Clean(name)
+		if !l.needsReading(path) {
 			continue // compose-go reports it, if it needs the file
 		}
 		text, err := l.readDiskText(path)

@@ -181,7 +181,7 @@ func TestATreeIsTranslatedOrRefusedClearly(t *testing.T) {
 		"name":            {files{"compose.yaml": "name: bank\n" + web, ".env": "COMPOSE_PROJECT_NAME=bank"}, `{"name":"shop"`},
 		"remote include":  {files{"compose.yaml": "include: ['oci://example.invalid/a']"}, "remote files are not supported"},
 		"home":            {files{"compose.yaml": "include: [b.yaml]", "b.yaml": "services: {web: {image: a, volumes: ['${D:-~}/d:/d']}}"}, "~ stands for"},
-		"nested env_file": {files{"compose.yaml": "include: [b.yaml]", "b.yaml": "include: [{path: c.yaml, env_file: out/f}]", "c.yaml": web}, "in a nested include"},
+		"nested env_file": {files{"compose.yaml": "include: [b.yaml]", "b.yaml": "include: [{path: c.yaml, env_file: ../out/f}]", "c.yaml": web}, "outside the repository"},
 		"variable":        {files{"compose.yaml": "services: {web: {image: 'a:${K:-unset}', environment: [K, HOME]}}"}, `"a:unset"`},
 		"secret variable": {files{"compose.yaml": "services: {web: {image: a, secrets: [s]}}\nsecrets: {s: {environment: K}}"}, `"web"`},
 		"inner link":      {files{"compose.yaml": "services: {web: {image: a, env_file: s/l}}", "s/l": "-> ../own.env"}, "{web own.env variables}"},
