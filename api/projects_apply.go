@@ -48,7 +48,7 @@ func addProjectTaskRoutes(t *rest.Table, s ProjectTaskService) {
 		}
 		return rest.ServeStream(c, rest.NDJSON, func(ctx context.Context, w *rest.StreamWriter) error {
 			return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
-				return s.ApplyProject(ctx, in, sourcesIn(parts), report)
+				return s.ApplyProject(ctx, in, sourcesIn(parts, c.Request(), w), report)
 			})
 		})
 	})
@@ -71,7 +71,7 @@ func readFirstPart(c echo.Context, name string, into any) (*multipart.Reader, er
 	return parts, decodeProject(part, into)
 }
 
-func sourcesIn(parts *multipart.Reader) Uploads {
+func sourcesIn(parts *multipart.Reader, r *http.Request, w *rest.StreamWriter) Uploads {
 	return func(yield func(Upload, error) bool) {
 		for {
 			switch part, err := parts.NextPart(); {
@@ -80,7 +80,7 @@ func sourcesIn(parts *multipart.Reader) Uploads {
 			case err != nil || part.FormName() != "source":
 				yield(Upload{}, cluster.Invalid("body", "invalid request").Because("only complete parts named source may follow project").Wrap(err))
 				return
-			case !yield(Upload{part.FileName(), part}, nil):
+			case !yield(Upload{part.FileName(), uploadReader(part, r, w)}, nil):
 				return
 			}
 		}

@@ -2,6 +2,7 @@ package server
 
 import (
 	"errors"
+	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httputil"
@@ -101,6 +102,8 @@ func (f *forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // forward passes a request on to the leader, which may respond before an upload has ended.
 func (f *forwarder) forward(w http.ResponseWriter, r *http.Request) {
 	_ = http.NewResponseController(w).EnableFullDuplex() // only HTTP/1 needs it
+	// The proxy closes the body, which over HTTP/1 would wait for a sender that pauses.
+	r.Body = io.NopCloser(r.Body)
 	f.proxy.ServeHTTP(w, r)
 }
 

@@ -28,7 +28,7 @@ const (
 )
 
 // compress writes a layer as one gzip stream, using several CPUs. The output depends only on the layer's bytes, so all
-// nodes store a layer under the same digest.
+// nodes of one version store a layer under the same digest.
 func compress(ctx context.Context, to io.Writer, layer Layer) error {
 	if _, err := io.WriteString(to, gzipHeader); err != nil {
 		return err
