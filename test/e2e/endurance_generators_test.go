@@ -96,7 +96,7 @@ func (h *host) deployAgain(app enduringApp) {
 func isKeptForDays(name string) bool {
 	kinds := []string{"logs", "metrics and audit log", "build logs", "backups", "git repositories", "volumes"}
 	kind, isSize := strings.CutSuffix(name, " KiB")
-	return isSize && slices.Contains(kinds, kind) || name == storeFiles
+	return isSize && slices.Contains(kinds, kind) || name == openStoreFiles
 }
 
 // checkLevelsOff requires that no resource is 10% higher in the last quarter of the samples than in the third. It compares

@@ -20,9 +20,9 @@ import (
 	"paas/internal/testutil/heldport"
 )
 
-// storeFiles are the open files of the stores of logs and metrics. Those keep all parts of each retained day open, and
+// openStoreFiles are the open files of the stores of logs and metrics. Those keep all parts of each retained day open, and
 // merge small parts at long intervals.
-const storeFiles = "open files of logs and metrics"
+const openStoreFiles = "open files of logs and metrics"
 
 // profiledHost is a host whose program also serves Go's profiles.
 type profiledHost struct {
@@ -69,7 +69,7 @@ func (h profiledHost) resourceUse() resourceUse {
 		use["processes"]++
 		for _, f := range files {
 			if path, _ := os.Readlink(dir + "/fd/" + f.Name()); strings.HasPrefix(path, filepath.Join(h.data, "telemetry")) {
-				use[storeFiles]++
+				use[openStoreFiles]++
 			} else {
 				use["open files"]++
 			}
