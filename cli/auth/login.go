@@ -146,6 +146,9 @@ func serverURL(arg, defaultPort string) (*url.URL, error) {
 		arg = "https://" + arg
 	}
 	u, err := url.Parse(arg)
+	if err == nil { // Parse accepts bytes in the zone of an IPv6 address that it refuses once they are escaped
+		_, err = url.Parse(u.String())
+	}
 	if err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http" {
 		return nil, cluster.Invalid("url", "invalid server URL %q", arg).
 			WithHint("use a URL such as https://192.0.2.10:7443")

@@ -16,7 +16,7 @@ func TestServerURL(t *testing.T) {
 			t.Errorf("%q became %v (%v)", in, got, err)
 		}
 	}
-	for _, bad := range []string{"", "ftp://x", "https://", "https://a b"} {
+	for _, bad := range []string{"", "ftp://x", "https://", "https://a b", "[::%25\x81]"} {
 		if got, err := ServerURL(bad); err == nil {
 			t.Errorf("%q became %v", bad, got)
 		}
