@@ -33,22 +33,33 @@ func (patient) Rollback(ctx context.Context, _ cluster.AppName, _ Rollback) (*De
 	}
 }
 
-// TestLongWorkIsNotCutOverHTTP1: what a change waits for may take longer than its body.
-func TestLongWorkIsNotCutOverHTTP1(t *testing.T) {
-	services := apitest.Services(&fake{})
-	services.Releases = patient{services.Releases}
+// dialHTTP1 returns a connection to a server in a bubble that takes every token for an admin's.
+func dialHTTP1(t *testing.T, services Services) net.Conn {
 	h, _, err := NewHandler(HandlerConfig{Services: services, Authenticate: func(context.Context, string) (rest.Actor, error) {
 		return rest.Actor{Name: "root", Scope: cluster.ScopeAdmin}, nil
 	}, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
+	client, conn := net.Pipe()
+	l := mesh.NewHandover(&net.TCPAddr{})
+	go l.Give(conn)
+	srv := &http.Server{Handler: h}
+	go srv.Serve(l)
+	t.Cleanup(func() {
+		_ = client.Close()
+		_ = srv.Close()
+		memnet.AwaitLingeringClose()
+	})
+	return client
+}
+
+// TestLongWorkIsNotCutOverHTTP1: what a change waits for may take longer than its body.
+func TestLongWorkIsNotCutOverHTTP1(t *testing.T) {
+	services := apitest.Services(&fake{})
+	services.Releases = patient{services.Releases}
 	synctest.Test(t, func(t *testing.T) {
-		client, conn := net.Pipe()
-		l := mesh.NewHandover(&net.TCPAddr{})
-		go l.Give(conn)
-		srv := &http.Server{Handler: h}
-		go srv.Serve(l)
+		client := dialHTTP1(t, services)
 		answers := bufio.NewReader(client)
 		for _, body := range []string{"{}", `{"to":1}`} {
 			if _, err := fmt.Fprintf(client, "POST /v1/apps/blog/rollback HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", len(body), body); err != nil {
@@ -62,32 +73,16 @@ func TestLongWorkIsNotCutOverHTTP1(t *testing.T) {
 				t.Errorf("%d %s, %v", res.StatusCode, body, err)
 			}
 		}
-		_ = client.Close()
-		_ = l.Close()
-		_ = srv.Close()
 	})
 }
 
 func TestAPausedUploadGetsHeartbeatsOverHTTP1(t *testing.T) {
-	h, _, err := NewHandler(HandlerConfig{Services: apitest.Services(&fake{
-		deploy: func(_ context.Context, in DeploySource, _ func(Progress)) (*DeployResult, error) {
-			_, err := io.Copy(io.Discard, in.Archive)
-			return nil, err
-		}}), Authenticate: func(context.Context, string) (rest.Actor, error) {
-		return rest.Actor{Name: "root", Scope: cluster.ScopeAdmin}, nil
-	}, Logger: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	services := apitest.Services(&fake{deploy: func(_ context.Context, in DeploySource, _ func(Progress)) (*DeployResult, error) {
+		_, err := io.Copy(io.Discard, in.Archive)
+		return nil, err
+	}})
 	synctest.Test(t, func(t *testing.T) {
-		client, conn := net.Pipe()
-		l := mesh.NewHandover(&net.TCPAddr{})
-		go l.Give(conn)
-		srv := &http.Server{Handler: h}
-		go srv.Serve(l)
-		defer memnet.AwaitLingeringClose()
-		defer srv.Close()
-		defer client.Close()
+		client := dialHTTP1(t, services)
 		if _, err := io.WriteString(client, "POST /v1/apps/blog/deploys HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer x\r\n"+
 			"Content-Type: application/gzip\r\nTransfer-Encoding: chunked\r\nExpect: 100-continue\r\n\r\n"); err != nil {
 			t.Fatal(err)
