@@ -76,29 +76,53 @@ func TestLongWorkIsNotCutOverHTTP1(t *testing.T) {
 	})
 }
 
+// sourceReader reads all sources of an apply.
+type sourceReader struct{}
+
+func (sourceReader) ApplyProject(_ context.Context, _ Project, sources Uploads, _ func(Progress)) (*DeployResult, error) {
+	for source, err := range sources {
+		if err == nil {
+			_, err = io.Copy(io.Discard, source.Content)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return nil, nil
+}
+
 func TestAPausedUploadGetsHeartbeatsOverHTTP1(t *testing.T) {
 	services := apitest.Services(&fake{deploy: func(_ context.Context, in DeploySource, _ func(Progress)) (*DeployResult, error) {
 		_, err := io.Copy(io.Discard, in.Archive)
 		return nil, err
 	}})
-	synctest.Test(t, func(t *testing.T) {
-		client := dialHTTP1(t, services)
-		if _, err := io.WriteString(client, "POST /v1/apps/blog/deploys HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer x\r\n"+
-			"Content-Type: application/gzip\r\nTransfer-Encoding: chunked\r\nExpect: 100-continue\r\n\r\n"); err != nil {
-			t.Fatal(err)
-		}
-		responses := bufio.NewReader(client)
-		if res, err := http.ReadResponse(responses, nil); err != nil || res.StatusCode != http.StatusContinue {
-			t.Fatalf("the first response is %+v, %v", res, err)
-		}
-		res, err := http.ReadResponse(responses, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if line, err := bufio.NewReader(res.Body).ReadString('\n'); line != "\n" {
-			t.Errorf("got %q, %v; want a heartbeat", line, err)
-		}
-	})
+	services.ProjectTasks = sourceReader{}
+	for _, tt := range []struct{ path, mediaType, beforePause string }{
+		{"/v1/apps/blog/deploys", "application/gzip", "x"},
+		{"/v1/projects/apply", "multipart/form-data; boundary=b",
+			"--b\r\nContent-Disposition: form-data; name=project\r\n\r\n{}\r\n" +
+				"--b\r\nContent-Disposition: form-data; name=source; filename=web\r\n\r\nx"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			client := dialHTTP1(t, services)
+			if _, err := fmt.Fprintf(client, "POST %s HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer x\r\nContent-Type: %s\r\n"+
+				"Transfer-Encoding: chunked\r\nExpect: 100-continue\r\n\r\n%x\r\n%s\r\n",
+				tt.path, tt.mediaType, len(tt.beforePause), tt.beforePause); err != nil {
+				t.Fatal(err)
+			}
+			responses := bufio.NewReader(client)
+			if res, err := http.ReadResponse(responses, nil); err != nil || res.StatusCode != http.StatusContinue {
+				t.Fatalf("%s: the first response is %+v, %v", tt.path, res, err)
+			}
+			res, err := http.ReadResponse(responses, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if line, err := bufio.NewReader(res.Body).ReadString('\n'); line != "\n" {
+				t.Errorf("%s: got %q, %v; want a heartbeat", tt.path, line, err)
+			}
+		})
+	}
 }
 
 // A stranger who trickles a body, or reads no answer, is gone in time.
