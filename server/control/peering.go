@@ -115,25 +115,45 @@ func (p *Peering) Request(ctx context.Context, node cluster.NodeID, method, path
 // position is how far a server has followed Raft's log.
 type position struct {
 	Applied uint64 `json:"applied"`
+	// State is the index of the server's state. Released versions omit it.
+	State uint64 `json:"state"`
 }
 
 // ServePosition returns this server's position in the Raft log, by which the leader checks that a new server has
 // caught up.
 func (p *Plane) ServePosition(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(position{p.Store.Applied()}) // a leader that left asks again
+	_ = json.NewEncoder(w).Encode(position{p.Store.Applied(), p.Store.State().Index()}) // a leader that left asks again
 }
 
 // PositionOf fetches a server's position in the Raft log.
 func (p *Peering) PositionOf(ctx context.Context, node cluster.NodeID) (uint64, error) {
+	at, err := p.fetchPosition(ctx, node)
+	return at.Applied, err
+}
+
+func (p *Peering) fetchPosition(ctx context.Context, node cluster.NodeID) (at position, err error) {
 	resp, err := p.Request(ctx, node, http.MethodGet, "/position", nil)
 	if err != nil {
-		return 0, err
+		return at, err
 	}
 	defer resp.Body.Close()
-	var at position
 	if err := json.NewDecoder(io.LimitReader(resp.Body, 1<<10)).Decode(&at); err != nil {
-		return 0, fmt.Errorf("read position of server %s: %w", node, err)
+		return position{}, fmt.Errorf("read position of server %s: %w", node, err)
 	}
-	return at.Applied, nil
+	return at, nil
+}
+
+// CatchUpWithLeader waits until a follower's state has the writes that the leader has acknowledged so far. It returns at once
+// if this server leads, or knows no leader.
+func (p *Plane) CatchUpWithLeader(ctx context.Context, peers *Peering) error {
+	leader, _ := p.Store.FollowLeader()
+	if leader == "" || leader == p.Self {
+		return nil
+	}
+	at, err := peers.fetchPosition(ctx, leader)
+	if err != nil {
+		return err
+	}
+	return p.Until(ctx, func(st *cluster.State) (bool, error) { return st.Index() >= at.State, nil })
 }

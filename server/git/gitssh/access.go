@@ -25,7 +25,7 @@ import (
 const (
 	hostKeyPurpose = "ssh/host-key"
 	addressPath    = "/ssh-address"
-	// peerTimeout limits the wait for another server's address.
+	// peerTimeout limits the wait for another server's response.
 	peerTimeout = 2 * time.Second
 )
 

@@ -40,7 +40,7 @@ type Config struct {
 	Ticket func(key cluster.TokenID, life time.Duration) (cluster.Redacted, error)
 	// RepositoryURL returns the HTTPS URL of an app's repository, for Git LFS.
 	RepositoryURL func(cluster.AppName) string
-	// Peers asks the other servers for their addresses.
+	// Peers asks the other servers for their addresses, and the leader for its position.
 	Peers *control.Peering
 }
 
@@ -132,6 +132,7 @@ func (s *Server) handshake(ctx context.Context, conn net.Conn) (*ssh.ServerConn,
 	if err := s.AwaitCaughtUp(ctx); err != nil {
 		return nil, nil, nil, err
 	}
+	s.awaitNewKeys(ctx)
 	signer, err := s.signer()
 	if err != nil {
 		return nil, nil, nil, err
@@ -142,6 +143,15 @@ func (s *Server) handshake(ctx context.Context, conn net.Conn) (*ssh.ServerConn,
 		Config:                  ssh.Config{KeyExchanges: secure.KeyExchanges, Ciphers: secure.Ciphers, MACs: secure.MACs}}
 	config.AddHostKey(signer)
 	return ssh.NewServerConn(conn, config)
+}
+
+// awaitNewKeys lets a follower learn of a key that was added a moment ago. If the leader does not respond, older keys work.
+func (s *Server) awaitNewKeys(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	if err := s.CatchUpWithLeader(ctx, s.config.Peers); err != nil {
+		s.Log.Debug("cannot catch up with the leader", "err", err)
+	}
 }
 
 // findKey looks a key up in this server's state, which may lag. The leader checks the key again for each request.
