@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"syscall"
 	"time"
 
@@ -74,19 +75,36 @@ func (r *Repositories) Command(ctx context.Context, env []string, args ...string
 
 // Run starts a process and waits for it. If ctx ends or the process is killed, its whole process group is killed.
 func Run(ctx context.Context, cmd *exec.Cmd) error {
-	err := boundedRun(cmd)
-	if cmd.Process != nil && (ctx.Err() != nil || cmd.ProcessState.ExitCode() < 0) {
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // its children would keep writing to the repository
+	bounded := make(chan struct{})
+	if cmd.Stdin != nil {
+		cmd.Stdin = heldReader{cmd.Stdin, bounded}
 	}
-	return err
+	if err := startBounded(cmd); err != nil {
+		return err
+	}
+	close(bounded)
+	return waitForGroup(ctx, cmd)
 }
 
-// boundedRun is cmd.Run with resource limits. The process gets no input before they apply.
-func boundedRun(cmd *exec.Cmd) error {
-	bound := make(chan struct{})
-	if cmd.Stdin != nil {
-		cmd.Stdin = heldReader{cmd.Stdin, bound}
+// RunInteractive is Run with the input of a client that may keep it open until it has a result. It returns as soon as the
+// process has ended, when a goroutine in readers may still wait in a Read of input.
+func RunInteractive(ctx context.Context, cmd *exec.Cmd, input io.Reader, readers *sync.WaitGroup) error {
+	stdin, err := cmd.StdinPipe()
+	if err != nil {
+		return err
 	}
+	if err := startBounded(cmd); err != nil {
+		return err
+	}
+	readers.Go(func() {
+		_, _ = io.Copy(stdin, input) // git reports input that ends too early
+		_ = stdin.Close()
+	})
+	return waitForGroup(ctx, cmd)
+}
+
+// startBounded is cmd.Start with resource limits. The process must get no input before it has returned.
+func startBounded(cmd *exec.Cmd) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
@@ -96,8 +114,15 @@ func boundedRun(cmd *exec.Cmd) error {
 	if boundGit(cmd.Process.Pid) != nil {
 		_ = cmd.Process.Kill() // Wait reports whether it had ended already
 	}
-	close(bound)
-	return cmd.Wait()
+	return nil
+}
+
+func waitForGroup(ctx context.Context, cmd *exec.Cmd) error {
+	err := cmd.Wait()
+	if ctx.Err() != nil || cmd.ProcessState.ExitCode() < 0 {
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // its children would keep writing to the repository
+	}
+	return err
 }
 
 // Archive writes the tree of a commit to w as a tar. env gives access to objects

@@ -5,9 +5,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"paas/api"
 	"paas/cluster"
 	"paas/internal/testutil/fixture"
 	"paas/server/control"
@@ -48,6 +50,33 @@ func NewHostAndClone(t *testing.T) (*Host, *Clone) {
 	h := NewHost(t)
 	h.CreateApp("blog")
 	return h, NewClone(h, "blog")
+}
+
+// UseSSH adds a new key for a user, and points the remote at a repository on the clone's host, which must listen for SSH.
+// It returns a command line of ssh that logs in there.
+func (c *Clone) UseSSH(user *api.Client, repository string) []string {
+	h := c.Host
+	h.T.Helper()
+	key := filepath.Join(h.T.TempDir(), "key")
+	if out, err := exec.Command("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key).CombinedOutput(); err != nil {
+		fixture.Missing(h.T, "ssh-keygen is needed: %v %s", err, out)
+	}
+	public, err := os.ReadFile(key + ".pub")
+	h.Must(err)
+	h.Must(ErrorOf(user.AddSSHKey(h.T.Context(), api.AddSSHKey{PublicKey: string(public), Name: "laptop"})))
+	access, err := user.SSHAccess(h.T.Context())
+	h.Must(err)
+	fixture.WriteFile(h.T, key+".hosts", "* "+access.HostKey+"\n")
+	ssh := []string{"ssh", "-F", "/dev/null", "-o", "BatchMode=yes", "-o", "IdentitiesOnly=yes", "-i", key,
+		"-o", "UserKnownHostsFile=" + key + ".hosts"}
+	c.Env = append(c.Env, "GIT_SSH_COMMAND="+strings.Join(ssh, " "))
+	at := slices.IndexFunc(access.Servers, func(s api.SSHServer) bool { return s.Name == h.Name })
+	if at < 0 {
+		h.T.Fatalf("%s is not among the servers with SSH: %+v", h.Name, access.Servers)
+	}
+	server := "ssh://git@" + access.Servers[at].Address
+	c.Must("remote", "set-url", "paas", server+"/git/"+repository+".git")
+	return append(ssh, server)
 }
 
 // Command prepares a git command that writes both of its streams to out.

@@ -191,7 +191,7 @@ func (g *Host) advertise(w http.ResponseWriter, r *http.Request, repo string) {
 		_, _ = fmt.Fprintf(out, "%04x%s0000", len(line)+4, line) // never fails
 	}
 	defer cancel()
-	g.serve(ctx, out, nil, g.repos.Command(ctx, env, strings.TrimPrefix(service, "git-"), "--stateless-rpc", "--advertise-refs", repo))
+	g.serve(ctx, out, http.NoBody, g.repos.Command(ctx, env, strings.TrimPrefix(service, "git-"), "--stateless-rpc", "--advertise-refs", repo))
 }
 
 // fetch sends objects.
@@ -243,7 +243,8 @@ func (g *Host) receive(w http.ResponseWriter, r *http.Request, app *cluster.App,
 		}
 		return err
 	})
-	if p.actor.GitOnly && r.TLS != nil {
+	out.overSSH = p.actor.GitOnly
+	if out.overSSH && r.TLS != nil {
 		// This push came over SSH to another server. Its body may stay open until the client has the result, and after
 		// "Expect: 100-continue", net/http cannot send the header of a response while a Read waits.
 		w.WriteHeader(http.StatusContinue)
@@ -267,19 +268,24 @@ func (g *Host) serve(ctx context.Context, out *flushWriter, body io.Reader, cmd 
 	_ = out.rc.EnableFullDuplex()
 	_ = out.rc.SetReadDeadline(time.Time{}) // transports without deadlines need none lifted
 	var stderr bytes.Buffer
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = body, out, &stderr
-	err := git.Run(ctx, cmd)
+	cmd.Stdout, cmd.Stderr = out, &stderr
+	var readers sync.WaitGroup
+	defer readers.Wait()
+	err := git.RunInteractive(ctx, cmd, body, &readers)
 	if err != nil && ctx.Err() == nil {
 		// What the user must know, git itself has said; this is for the operator.
 		g.Log.Debug("git process exited", "err", err, "stderr", control.PlainLine(stderr.String()))
 	}
 	switch {
 	case err == nil && !out.mute:
-	case out.said || out.mute:
+	case out.said || out.mute || ctx.Err() != nil:
+		if out.overSSH {
+			_ = out.rc.SetReadDeadline(time.Now()) // the client may be waiting for a result before it ends the body
+		}
 		panic(http.ErrAbortHandler)
 	default:
 		reason, _, _ := strings.Cut(strings.TrimPrefix(stderr.String(), "fatal: "), "\n")
-		g.refuse(out.w, cluster.Invalid("git", "git rejected the request").Because("%.300s", control.PlainLine(reason)))
+		out.reject(cluster.Invalid("git", "git rejected the request").Because("%.300s", control.PlainLine(reason)))
 	}
 }
 
@@ -296,6 +302,8 @@ type flushWriter struct {
 	// is sent.
 	settle     func() error
 	said, mute bool
+	begun      bool // the header was sent before any output
+	overSSH    bool
 }
 
 // answerTo is the way of a child's output to a client; settle comes before each
@@ -306,9 +314,21 @@ func answerTo(w http.ResponseWriter, gone func(), settle func() error) *flushWri
 
 // begin sends the header of a successful response.
 func (f *flushWriter) begin() {
-	f.said = true
+	f.begun = true
 	_ = f.rc.EnableFullDuplex() // only HTTP/1 needs it
 	_ = f.rc.Flush()            // the next write fails too
+}
+
+// reject responds with an error in place of any output. After begin, that is the error packet of gitprotocol-pack(5).
+func (f *flushWriter) reject(e *cluster.Error) {
+	if !f.begun {
+		WriteError(f.w, e)
+		return
+	}
+	text := bytes.NewBufferString("ERR ")
+	api.RenderPlain(text, api.Progress{Kind: api.ProgressFailed, Error: e})
+	_, _ = fmt.Fprintf(f.w, "%04x%s", text.Len()+4, text) // these fail only if the client has left
+	_ = f.rc.Flush()
 }
 
 func (f *flushWriter) Write(p []byte) (int, error) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"sync"
 	"time"
@@ -65,6 +66,14 @@ func (b *bridge) do(ctx context.Context, method, path string, body io.Reader) (i
 	}
 	reader, writer := io.Pipe()
 	w := &response{header: http.Header{}, body: writer, begun: make(chan struct{})}
+	if r.ContentLength < 0 { // a Read of an SSH channel cannot be interrupted, but one of a pipe can
+		r.Body, w.request = io.Pipe()
+		b.background.Go(func() {
+			_, err := io.Copy(w.request, body)
+			w.request.CloseWithError(err)
+		})
+		context.AfterFunc(ctx, func() { w.request.CloseWithError(context.Cause(ctx)) })
+	}
 	b.background.Go(func() { w.serve(b.api, r) })
 	<-w.begun
 	if w.status == http.StatusOK {
@@ -96,11 +105,12 @@ func refusal(status int, body []byte) error {
 
 // response is an http.ResponseWriter whose body goes into a pipe.
 type response struct {
-	header http.Header
-	body   *io.PipeWriter
-	once   sync.Once
-	begun  chan struct{} // closed when status is set
-	status int
+	header  http.Header
+	body    *io.PipeWriter
+	request *io.PipeWriter // feeds a request body of unknown length; otherwise nil
+	once    sync.Once
+	begun   chan struct{} // closed when status is set
+	status  int
 }
 
 // serve runs h. A panic cuts the body off, as in net/http.
@@ -136,3 +146,14 @@ func (w *response) Write(p []byte) (int, error) {
 
 // Flush sends the status. The body is not buffered.
 func (w *response) Flush() { w.WriteHeader(http.StatusOK) }
+
+// SetReadDeadline ends the request's body if the deadline has passed. It supports no deadline in the future.
+func (w *response) SetReadDeadline(deadline time.Time) error {
+	if deadline.After(time.Now()) {
+		return http.ErrNotSupported
+	}
+	if !deadline.IsZero() && w.request != nil {
+		w.request.CloseWithError(os.ErrDeadlineExceeded)
+	}
+	return nil
+}

@@ -16,7 +16,8 @@ import (
 
 // The packets of gitprotocol-common(5) and gitprotocol-pack(5).
 const (
-	flush = "0000"
+	flush       = "0000"
+	errorPrefix = "ERR "
 	// maxRequestBytes limits a fetch request, which is buffered. It holds about 300,000 hashes.
 	maxRequestBytes = 16 << 20
 )
@@ -106,7 +107,22 @@ func (b *bridge) push(ctx context.Context, client io.ReadWriter) error {
 	if commands == nil {
 		return err // without one, everything is up to date
 	}
-	return b.relay(ctx, receivePack, io.MultiReader(bytes.NewReader(commands), client), client)
+	body, err := b.post(ctx, receivePack, io.MultiReader(bytes.NewReader(commands), client))
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	first, err := readPacket(body)
+	switch {
+	case errors.Is(err, io.EOF):
+		return nil // the client has asked for no report
+	case err != nil:
+		return err
+	case strings.HasPrefix(first[4:], errorPrefix): // a client that expects side bands would not show it
+		return plainError(first[4+len(errorPrefix):])
+	}
+	_, err = io.Copy(client, io.MultiReader(strings.NewReader(first), body))
+	return err
 }
 
 func (b *bridge) fetch(ctx context.Context, client io.ReadWriter) error {

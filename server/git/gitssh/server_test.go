@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -148,16 +147,21 @@ func TestPushResults(t *testing.T) {
 	}{
 		"a build outlasts the idle timeout": {func(w http.ResponseWriter, r *http.Request) {
 			time.Sleep(10 * idleTimeout)
-			_, _ = fmt.Fprint(w, r.Header.Get("Authorization"), " ", r.URL.Path)
-		}, "0000Bearer ticket /git/blog.git/git-receive-pack", ""},
+			_, _ = io.WriteString(w, packet(r.Header.Get("Authorization")+" "+r.URL.Path)+flush)
+		}, flush + packet("Bearer ticket /git/blog.git/git-receive-pack") + flush, ""},
+		"a client asks for no report": {func(http.ResponseWriter, *http.Request) {}, flush, ""},
+		"an error packet arrives before the request ends": {func(w http.ResponseWriter, r *http.Request) {
+			_, _ = io.WriteString(w, packet("ERR the pack is damaged"))
+			_, _ = io.Copy(io.Discard, r.Body)
+		}, flush, "the pack is damaged"},
 		"a refusal arrives before the request ends": {func(w http.ResponseWriter, r *http.Request) {
 			http.Error(w, "the disk is full", http.StatusConflict)
 			_, _ = io.Copy(io.Discard, r.Body)
 		}, "0000", "the disk is full"},
 		"an aborted response fails": {func(w http.ResponseWriter, _ *http.Request) {
-			_, _ = io.WriteString(w, "half")
+			_, _ = io.WriteString(w, packet("half"))
 			panic(http.ErrAbortHandler)
-		}, "0000half", "interrupted"},
+		}, flush + packet("half"), "interrupted"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			memnet.Test(t, func(t *testing.T) {

@@ -4,7 +4,6 @@ package gitops_test
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -13,7 +12,6 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/internal/testutil/fakes3"
-	"paas/internal/testutil/fixture"
 	"paas/server/data/recovery"
 	"paas/server/servertest"
 )
@@ -173,19 +171,9 @@ func TestAPushToAProjectWorksOverSSH(t *testing.T) {
 	h := servertest.NewHostWithDatabases(t)
 	h.SSH = "127.0.0.1:0"
 	h.Restart()
-	c, key := newProjectClone(h, servertest.CommittedFile), filepath.Join(t.TempDir(), "key")
-	if out, err := exec.Command("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key).CombinedOutput(); err != nil {
-		fixture.Missing(t, "ssh-keygen is needed: %v %s", err, out)
-	}
-	public, err := os.ReadFile(key + ".pub")
-	h.Must(err)
+	c := newProjectClone(h, servertest.CommittedFile)
 	ann := h.Invite(api.CreateUser{Name: "ann", Projects: map[cluster.ProjectName]cluster.Role{"shop": cluster.RoleDeveloper}})
-	h.Must(servertest.ErrorOf(ann.AddSSHKey(t.Context(), api.AddSSHKey{PublicKey: string(public), Name: "laptop"})))
-	access, err := h.Client.SSHAccess(t.Context())
-	h.Must(err)
-	fixture.WriteFile(t, key+".hosts", "* "+access.HostKey+"\n")
-	c.Env = append(c.Env, "GIT_SSH_COMMAND=ssh -F /dev/null -o BatchMode=yes -o IdentitiesOnly=yes -i "+key+" -o UserKnownHostsFile="+key+".hosts")
-	c.Must("remote", "set-url", "paas", "ssh://git@"+access.Servers[0].Address+"/git/"+shopRepository+".git")
+	c.UseSSH(ann, shopRepository)
 	servertest.WantText(t, c.Must("push", "paas", "main"), "2 to create", "project shop runs commit")
 	last := c.Commit(map[string]string{"compose.yaml": strings.Replace(servertest.CommittedFile, "build: worker", `build: worker, ports: ["80"]`, 1)})
 	c.Must("push", "-o", approvalIn(t, refused(c, "push", "paas", "main")), "paas", "main")
