@@ -27,7 +27,7 @@ func TestFaultClusterImages(t *testing.T) {
 	dir := f.repo("probe")
 	f.must(dir, "apps", "create", "shop")
 	began := time.Now()
-	out := f.push(dir)
+	out := f.mustGit(dir, "push", "-o", "verbose", "paas", "main")
 	if !regexp.MustCompile(`Image is on [23] of 3 servers`).MatchString(out) {
 		t.Errorf("the push says nothing of copies:\n%s", out)
 	}

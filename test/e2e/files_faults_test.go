@@ -59,7 +59,7 @@ func TestFaultImagesAreUploaded(t *testing.T) {
 	h.fails("cannot provide the image", "deploy", "-a", "files", "--image", image+"x", "--local")
 	t.Log(h.mustShell("paas deploy -a files --local --image " + image))
 	h.serves("https://files.localhost/", image)
-	h.mustShell("docker rmi " + image + "; paas deploy -a files --archive two.tar --image " + image + "; paas deploy -a files --archive - <one.tgz")
+	h.mustShell("docker rmi " + image + "; paas deploy --verbose -a files --archive two.tar --image " + image + "; paas deploy -a files --archive - <one.tgz")
 	if _, _, code := h.shell(h.home, "docker image inspect "+image); code == 0 {
 		t.Error("the archive has tagged an image in the engine")
 	}
