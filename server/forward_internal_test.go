@@ -2,10 +2,13 @@ package server
 
 import (
 	"context"
+	"errors"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"paas/cluster"
 )
@@ -47,4 +50,25 @@ func TestHalfABodyIsSentToNobody(t *testing.T) {
 		}
 		end()
 	}
+}
+
+// Git over SSH ends its request only when it has the result.
+func TestForwardingToASilentLeaderEndsWhileTheSenderWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		conn, leader := net.Pipe()
+		defer leader.Close()
+		go io.Copy(io.Discard, leader)
+		to := &toLeader{transport: &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return conn, nil }}}
+		body, sender := io.Pipe()
+		defer sender.Close()
+		ctx, cancel := context.WithTimeout(t.Context(), lateTime)
+		defer cancel()
+		req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://leader/", io.NopCloser(body))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := to.roundTrip(req); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v, want the end of the context", err)
+		}
+	})
 }

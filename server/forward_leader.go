@@ -84,7 +84,7 @@ func (t *toLeader) send(req *http.Request, at control.Leader, ticket store.Ticke
 			<-late.Done()
 		}
 	}()
-	resp, err := t.transport.RoundTrip(req.WithContext(ctx))
+	resp, err := t.roundTrip(req.WithContext(ctx))
 	unused := decided.Swap(true)
 	if err == nil && !unused && resp.Header.Get(headerNotLeading) == "" {
 		given := resp.Body                                   // for a terminal, httputil.ReverseProxy takes it out of resp
@@ -98,6 +98,29 @@ func (t *toLeader) send(req *http.Request, at control.Leader, ticket store.Ticke
 		return nil, err
 	}
 	return nil, &mesh.NotSentError{Err: control.ErrNotLeading}
+}
+
+// roundTrip returns when the request's context ends. The transport alone would first wait for a Read of the body, whose sender
+// may in turn wait for the response.
+func (t *toLeader) roundTrip(req *http.Request) (*http.Response, error) {
+	type result struct {
+		resp *http.Response
+		err  error
+	}
+	results := make(chan result)
+	go func() {
+		resp, err := t.transport.RoundTrip(req)
+		select {
+		case results <- result{resp, err}:
+		case <-req.Context().Done(): // that also closes the connection of a response
+		}
+	}()
+	select {
+	case r := <-results:
+		return r.resp, r.err
+	case <-req.Context().Done():
+		return nil, context.Cause(req.Context())
+	}
 }
 
 // awaitUnused reports whether a leader whose connection broke is replaced soon, without having used a ticket.
