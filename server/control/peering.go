@@ -119,8 +119,8 @@ type position struct {
 	State uint64 `json:"state"`
 }
 
-// ServePosition returns this server's position in the Raft log, by which the leader checks that a new server has
-// caught up.
+// ServePosition returns this server's position in the Raft log, by which a leader checks that a new server has
+// caught up, and a follower that it has itself.
 func (p *Plane) ServePosition(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(position{p.Store.Applied(), p.Store.State().Index()}) // a leader that left asks again

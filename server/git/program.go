@@ -87,7 +87,7 @@ func Run(ctx context.Context, cmd *exec.Cmd) error {
 }
 
 // RunInteractive is Run with the input of a client that may keep it open until it has a result. It returns as soon as the
-// process has ended, when a goroutine in readers may still wait in a Read of input.
+// process has ended. A goroutine in readers may then still wait in a Read of input, which the caller must end and wait for.
 func RunInteractive(ctx context.Context, cmd *exec.Cmd, input io.Reader, readers *sync.WaitGroup) error {
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
@@ -96,11 +96,23 @@ func RunInteractive(ctx context.Context, cmd *exec.Cmd, input io.Reader, readers
 	if err := startBounded(cmd); err != nil {
 		return err
 	}
+	unreadable := make(chan error, 1)
 	readers.Go(func() {
-		_, _ = io.Copy(stdin, input) // git reports input that ends too early
-		_ = stdin.Close()
+		defer stdin.Close()
+		// The process may end without reading everything.
+		if _, err := io.Copy(stdin, input); !errors.Is(err, syscall.EPIPE) && !errors.Is(err, os.ErrClosed) {
+			unreadable <- err
+		}
 	})
-	return waitForGroup(ctx, cmd)
+	if err := waitForGroup(ctx, cmd); err != nil {
+		return err
+	}
+	select {
+	case err := <-unreadable:
+		return err
+	default:
+		return nil
+	}
 }
 
 // startBounded is cmd.Start with resource limits. The process must get no input before it has returned.

@@ -2,6 +2,7 @@ package githost
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"errors"
@@ -31,6 +32,8 @@ const (
 	// as much again as may be pushed.
 	maxRest     = 2 << 30
 	maxRestTime = 2 * time.Minute
+	// sshRestPause is how long the rest may pause if it comes over SSH, where a client may never end its input.
+	sshRestPause = 3 * time.Second
 )
 
 // Host serves the apps' repositories over smart HTTP.
@@ -243,8 +246,7 @@ func (g *Host) receive(w http.ResponseWriter, r *http.Request, app *cluster.App,
 		}
 		return err
 	})
-	out.overSSH = p.actor.GitOnly
-	if out.overSSH && r.TLS != nil {
+	if isOverSSH(ctx) && r.TLS != nil {
 		// This push came over SSH to another server. Its body may stay open until the client has the result, and after
 		// "Expect: 100-continue", net/http cannot send the header of a response while a Read waits.
 		w.WriteHeader(http.StatusContinue)
@@ -257,9 +259,25 @@ func (g *Host) receive(w http.ResponseWriter, r *http.Request, app *cluster.App,
 // push because of its size for one: the answer to somebody who is cut off while they
 // send does not arrive.
 func readRest(w http.ResponseWriter, r *http.Request) {
-	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(maxRestTime)) // transports without deadlines end with the bytes
-	_, _ = io.CopyN(io.Discard, r.Body, maxRest)                                   // its end, whichever it is
+	rc, body, piece := http.NewResponseController(w), io.LimitReader(r.Body, maxRest), make([]byte, 32<<10)
+	for end := time.Now().Add(maxRestTime); time.Now().Before(end); {
+		_ = rc.SetReadDeadline(time.Now().Add(min(restPause(r.Context()), time.Until(end)))) // as in serve
+		if _, err := body.Read(piece); err != nil {
+			return
+		}
+	}
 }
+
+// restPause returns how long to wait for more of a request's body when git has ended.
+func restPause(ctx context.Context) time.Duration {
+	if isOverSSH(ctx) {
+		return sshRestPause
+	}
+	return maxRestTime
+}
+
+// isOverSSH reports whether a request has the ticket of an SSH key.
+func isOverSSH(ctx context.Context) bool { return rest.ActorFrom(ctx).GitOnly }
 
 // serve connects a child with a request. The child ends with ctx. An answer that cannot be whole is cut off:
 // after one that only ends too early git waits for ever for the rest.
@@ -272,6 +290,7 @@ func (g *Host) serve(ctx context.Context, out *flushWriter, body io.Reader, cmd 
 	var readers sync.WaitGroup
 	defer readers.Wait()
 	err := git.RunInteractive(ctx, cmd, body, &readers)
+	_ = out.rc.SetReadDeadline(time.Now().Add(restPause(ctx))) // transports without deadlines end with the bytes
 	if err != nil && ctx.Err() == nil {
 		// What the user must know, git itself has said; this is for the operator.
 		g.Log.Debug("git process exited", "err", err, "stderr", control.PlainLine(stderr.String()))
@@ -279,12 +298,9 @@ func (g *Host) serve(ctx context.Context, out *flushWriter, body io.Reader, cmd 
 	switch {
 	case err == nil && !out.mute:
 	case out.said || out.mute || ctx.Err() != nil:
-		if out.overSSH {
-			_ = out.rc.SetReadDeadline(time.Now()) // the client may be waiting for a result before it ends the body
-		}
 		panic(http.ErrAbortHandler)
 	default:
-		reason, _, _ := strings.Cut(strings.TrimPrefix(stderr.String(), "fatal: "), "\n")
+		reason, _, _ := strings.Cut(strings.TrimPrefix(cmp.Or(stderr.String(), err.Error()), "fatal: "), "\n")
 		out.reject(cluster.Invalid("git", "git rejected the request").Because("%.300s", control.PlainLine(reason)))
 	}
 }
@@ -303,7 +319,6 @@ type flushWriter struct {
 	settle     func() error
 	said, mute bool
 	begun      bool // the header was sent before any output
-	overSSH    bool
 }
 
 // answerTo is the way of a child's output to a client; settle comes before each

@@ -105,12 +105,13 @@ func refusal(status int, body []byte) error {
 
 // response is an http.ResponseWriter whose body goes into a pipe.
 type response struct {
-	header  http.Header
-	body    *io.PipeWriter
-	request *io.PipeWriter // feeds a request body of unknown length; otherwise nil
-	once    sync.Once
-	begun   chan struct{} // closed when status is set
-	status  int
+	header   http.Header
+	body     *io.PipeWriter
+	request  *io.PipeWriter // feeds a request body of unknown length; otherwise nil
+	deadline *time.Timer    // ends the request's body; may be nil
+	once     sync.Once
+	begun    chan struct{} // closed when status is set
+	status   int
 }
 
 // serve runs h. A panic cuts the body off, as in net/http.
@@ -147,13 +148,13 @@ func (w *response) Write(p []byte) (int, error) {
 // Flush sends the status. The body is not buffered.
 func (w *response) Flush() { w.WriteHeader(http.StatusOK) }
 
-// SetReadDeadline ends the request's body if the deadline has passed. It supports no deadline in the future.
+// SetReadDeadline supports http.ResponseController. Once a deadline has passed, the request's body stays unreadable.
 func (w *response) SetReadDeadline(deadline time.Time) error {
-	if deadline.After(time.Now()) {
-		return http.ErrNotSupported
+	if w.deadline != nil {
+		w.deadline.Stop()
 	}
-	if !deadline.IsZero() && w.request != nil {
-		w.request.CloseWithError(os.ErrDeadlineExceeded)
+	if w.request != nil && !deadline.IsZero() {
+		w.deadline = time.AfterFunc(time.Until(deadline), func() { w.request.CloseWithError(os.ErrDeadlineExceeded) })
 	}
 	return nil
 }

@@ -41,14 +41,21 @@ func TestSSHPushesEndWhileTheirInputIsOpen(t *testing.T) {
 			}
 
 			malformed := startOpenPush(t, ssh, "nonsense", "")
-			servertest.WantText(t, malformed.awaitFailure(), "git rejected the request", "nonsense")
+			servertest.WantText(t, malformed.awaitExit(1), "git rejected the request", "nonsense")
 
-			update := strings.Repeat("0", len(hash)) + " " + hash + " refs/heads/main\x00report-status side-band-64k"
-			interrupted := startOpenPush(t, ssh, update, c.Must("pack-objects", "--stdout", "--quiet"))
+			create := func(branch string) *openPush {
+				command := strings.Repeat("0", len(hash)) + " " + hash + " refs/heads/" + branch + "\x00report-status side-band-64k"
+				return startOpenPush(t, ssh, command, c.Must("pack-objects", "--stdout", "--quiet"))
+			}
+			accepted := create("accepted")
+			accepted.awaitExit(0)
+			servertest.WantText(t, accepted.stdout.String(), "ok refs/heads/accepted")
+
+			interrupted := create("main")
 			g.Await("the push rolls out", func() bool { return strings.Contains(interrupted.stdout.String(), "Starting web.1") })
 			leader, _ := g.Leader()
 			h.Must(g[leader].StepDown())
-			servertest.WantText(t, interrupted.awaitFailure(), "the transfer was interrupted")
+			servertest.WantText(t, interrupted.awaitExit(1), "the transfer was interrupted")
 		})
 	}
 }
@@ -79,11 +86,11 @@ func startOpenPush(t *testing.T, ssh []string, command, pack string) *openPush {
 	return p
 }
 
-// awaitFailure requires that the server ends the push with a failure, and returns its explanation.
-func (p *openPush) awaitFailure() string {
+// awaitExit requires that the server ends the push with an exit code, and returns its error output.
+func (p *openPush) awaitExit(code int) string {
 	p.t.Helper()
-	if err := p.ssh.Wait(); p.ssh.ProcessState.ExitCode() != 1 {
-		p.t.Errorf("ssh ended with %v; want the exit code 1", err)
+	if err := p.ssh.Wait(); p.ssh.ProcessState.ExitCode() != code {
+		p.t.Errorf("ssh ended with %v; want the exit code %d\n%s", err, code, &p.stderr)
 	}
 	return p.stderr.String()
 }
