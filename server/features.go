@@ -162,6 +162,7 @@ func (s *Server) assembleNodes(c Config) (domains *certs.Manager, sessions *mesh
 	sessions = mesh.NewSessionServer(mesh.SessionServerConfig{
 		Events: s.fleet, Calls: domains.RouterCalls(), Sign: s.joins.renew, PlanRestart: s.fleet.PlanRestart,
 		Nodes: func() int { return s.Store.State().NodeCount() }, Welcome: s.settings.FollowWelcome, Logger: c.Logger,
+		NodeName: func(id cluster.NodeID) string { return control.NodeName(s.Store.State(), id) },
 	})
 	return domains, sessions, nil
 }

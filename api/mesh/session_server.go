@@ -30,18 +30,21 @@ type SessionServerConfig struct {
 	// Welcome returns the current Welcome, and a channel that is closed when it changes; it may be nil.
 	Welcome func() (Welcome, <-chan struct{})
 	// Nodes returns the size of the cluster, for Slack; it may be nil.
-	Nodes  func() int
-	Logger *slog.Logger
+	Nodes func() int
+	// NodeName returns the name of a node, for errors. If it is nil, they have the ID.
+	NodeName func(cluster.NodeID) string
+	Logger   *slog.Logger
 }
 
 // SessionServer serves the sessions of many agents: one per node at a time.
 type SessionServer struct {
-	events  NodeEvents
-	methods map[string]method
-	log     *slog.Logger
-	rosters rosterCache
-	nodes   func() int
-	welcome func() (Welcome, <-chan struct{})
+	events   NodeEvents
+	methods  map[string]method
+	log      *slog.Logger
+	rosters  rosterCache
+	nodes    func() int
+	nodeName func(cluster.NodeID) string
+	welcome  func() (Welcome, <-chan struct{})
 
 	mu       sync.Mutex
 	sessions map[cluster.NodeID]*serverSession // guarded by mu
@@ -68,7 +71,7 @@ func NewSessionServer(cfg SessionServerConfig) *SessionServer {
 			return nothing{}, cfg.PlanRestart(ctx, callerFrom(ctx).ID, process)
 		})
 	}
-	return &SessionServer{events: cfg.Events, methods: methods, nodes: cfg.Nodes, welcome: cfg.Welcome,
+	return &SessionServer{events: cfg.Events, methods: methods, nodes: cfg.Nodes, nodeName: cfg.NodeName, welcome: cfg.Welcome,
 		log: cfg.Logger.With("component", "session"), sessions: map[cluster.NodeID]*serverSession{}}
 }
 
@@ -80,7 +83,11 @@ func (s *SessionServer) Node(id cluster.NodeID) (NodeCalls, error) {
 	if session, ok := s.sessions[id]; ok && session.peer != nil {
 		return remoteNode{session.peer}, nil
 	}
-	return nil, cluster.Errorf(cluster.KindUnavailable, "node", "node %s is not connected", id).
+	name := string(id)
+	if s.nodeName != nil {
+		name = s.nodeName(id)
+	}
+	return nil, cluster.Errorf(cluster.KindUnavailable, "node", "node %s is not connected", name).
 		WithFix("see which nodes are up", "paas nodes")
 }
 
