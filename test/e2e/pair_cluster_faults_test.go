@@ -29,6 +29,7 @@ func TestFaultPairOfAReleasedVersion(t *testing.T) {
 		b.primary.end(syscall.SIGTERM)
 		<-time.After(45 * time.Second)
 		b.primary.start()
+		b.allUp(time.Minute)
 		b.stays()
 		b.lostNothing()
 	})
