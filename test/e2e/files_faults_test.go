@@ -59,7 +59,7 @@ func TestFaultImagesAreUploaded(t *testing.T) {
 	h.fails("cannot provide the image", "deploy", "-a", "files", "--image", image+"x", "--local")
 	t.Log(h.mustShell("paas deploy -a files --local --image " + image))
 	h.serves("https://files.localhost/", image)
-	h.mustShell("docker rmi " + image + "; paas deploy --verbose -a files --archive two.tar --image " + image + "; paas deploy -a files --archive - <one.tgz")
+	h.mustShell("docker rmi " + image + "; paas deploy -a files --archive two.tar --image " + image + "; paas deploy -a files --archive - <one.tgz")
 	if _, _, code := h.shell(h.home, "docker image inspect "+image); code == 0 {
 		t.Error("the archive has tagged an image in the engine")
 	}
@@ -226,7 +226,7 @@ func TestFaultClusterUploads(t *testing.T) {
 	h.must(h.home, "volumes", "create", "data", "-a", "files", "--node", f.followers()[1].name)
 	h.must(h.home, "volumes", "attach", "data", "/data", "-a", "files")
 	h.must(h.home, "volumes", "import", "data", "www.tar", "-a", "files")
-	out := h.mustShell("paas deploy -a files --archive busybox.tar --command 'httpd -f -p $PORT -h /data'")
+	out := h.mustShell("paas deploy --verbose -a files --archive busybox.tar --command 'httpd -f -p $PORT -h /data'")
 	if !regexp.MustCompile(`Image is on [23] of 3 servers`).MatchString(out) {
 		t.Errorf("the deployment does not report its copies:\n%s", out)
 	}
