@@ -107,6 +107,8 @@ func (f *fleet) readdress(base int) {
 // with the one documented command.
 func TestFaultClusterMajorityGone(t *testing.T) {
 	f, entry, _ := newDrill(t, plan{})
+	// No server runs during the recovery, and routers reach a replica only through paas on its node.
+	f.await("a replica on an agent", 3*time.Minute, func() string { return f.placeOn(f.members[4], "shop") })
 	l := f.newLedger("ledger-0")
 	f.awaitTrue("something is acknowledged", 30*time.Second, func() bool { return l.acknowledged() >= 50 })
 	traffic := entry.load("https://shop.localhost/", "version=", 200)
