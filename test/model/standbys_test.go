@@ -40,7 +40,7 @@ func (m *model) failOver(db cluster.AppName, n int) error {
 			err = m.changeStandby(db, action, n/2)
 		}
 	}
-	if err == nil {
+	if err == nil && !m.isProtected(m.label(db)) { // a protected project keeps all of its volumes
 		left := m.state().LookupApp(db).Service.StandbyVolume()
 		err = m.client().DestroyVolume(m.ctx(), db, left, left) // as the last message advises
 	}
