@@ -221,6 +221,7 @@ func (a *StubAgent) play(r *StubReplica) {
 		r.Observation.Reason = fmt.Sprintf("exited with code %d after 0.1s", code)
 		r.log = []string{"starting up", "\x1b[31mcannot find module ./config/prod\x1b[0m"}
 	case verb == "boot" && !a.open[arg]:
+	case r.Observation.Symptom.Evicted: // the test that has killed it also restarts it
 	case verb == "listen" && arg != fmt.Sprint(r.Assignment.Process.Port):
 		s := cluster.PortSymptom(r.Assignment.Process.Port, arg)
 		r.Observation.Reason, r.Observation.Symptom = s.NotListeningYet(s.PortAdvice()), s

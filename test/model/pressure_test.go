@@ -62,7 +62,7 @@ func (m *model) evict(r mesh.Assignment) error {
 	})
 	events := m.eventsSince(index, "instance.crashed")
 	if was.Restarts < 2 && (len(events) != 1 || events[0].App != r.App || !strings.Contains(events[0].Text, evictionReason)) {
-		return fmt.Errorf("the eviction of a replica of %s has the events %+v", r.App, events) // later ones are thinned out
+		return fmt.Errorf("the eviction of a replica of %s has the events %q", r.App, textsOf(events)) // later ones are thinned out
 	}
 	return nil
 }
@@ -111,4 +111,11 @@ func (m *model) checkMemory() error {
 		err = errors.Join(err, fmt.Errorf("%s shows %d bytes as taken, but its replicas take %d", n.Name, n.ReservedBytes, want[n.ID]))
 	}
 	return err
+}
+
+func textsOf(events []*cluster.Event) (texts []string) {
+	for _, e := range events {
+		texts = append(texts, string(e.App)+": "+e.Text)
+	}
+	return texts
 }
