@@ -112,7 +112,10 @@ func (t *toLeader) roundTrip(req *http.Request) (*http.Response, error) {
 		resp, err := t.transport.RoundTrip(req)
 		select {
 		case results <- result{resp, err}:
-		case <-req.Context().Done(): // that also closes the connection of a response
+		case <-req.Context().Done():
+			if err == nil {
+				_ = resp.Body.Close() // the transport no longer owns an upgraded connection
+			}
 		}
 	}()
 	select {
