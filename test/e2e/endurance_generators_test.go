@@ -49,12 +49,16 @@ func TestEndurance(t *testing.T) {
 	defer tick.Stop()
 	var samples []resourceUse
 	for began := time.Now(); time.Since(began) < time.Duration(minutes)*time.Minute; {
+		var memory []int64
 		for _, app := range apps {
 			h.deployAgain(app)
-			<-tick.C
+			memory = append(memory, h.memoryUntil(tick.C)...)
 		}
-		samples = append(samples, h.resourceUse())
-		t.Logf("after %v: %s", time.Since(began).Round(time.Minute), samples[len(samples)-1])
+		slices.Sort(memory)
+		use := h.resourceUse()
+		use["memory KiB"] = memory[len(memory)/2] // a single reading depends on the time since the last garbage collection
+		samples = append(samples, use)
+		t.Logf("after %v: %s", time.Since(began).Round(time.Minute), use)
 	}
 	visits := 0
 	for _, l := range loads {
@@ -99,6 +103,19 @@ func isKeptForDays(name string) bool {
 	return isSize && slices.Contains(kinds, kind) || name == openStoreFiles
 }
 
+// fixedLimit returns the limit in KiB of a resource that is emptied at long intervals, and so shows no trend in a few samples.
+func fixedLimit(name string, samples int) (limit int64, ok bool) {
+	switch name {
+	case logSpool: // a file of 4 MiB is deleted once it is full and has been sent
+		return 5 << 10, true
+	case raftLog: // Raft keeps at least 10,240 entries, which are more than this test appends
+		return int64(samples) << 10, true
+	case otherFiles: // they are small, and are measured as a difference to the spool, which grows meanwhile
+		return 1 << 10, true
+	}
+	return 0, false
+}
+
 // checkLevelsOff requires that no resource is 10% higher in the last quarter of the samples than in the third. It compares
 // the least values, because garbage is collected at intervals. Of what is kept for days, it logs the growth.
 func checkLevelsOff(t *testing.T, samples []resourceUse) {
@@ -111,7 +128,13 @@ func checkLevelsOff(t *testing.T, samples []resourceUse) {
 	}
 	for name := range samples[n-1] {
 		before, after := least(samples[n/2:n*3/4], name), least(samples[n*3/4:], name)
-		if isKeptForDays(name) {
+		if limit, ok := fixedLimit(name, n); ok {
+			for _, use := range samples {
+				if use[name] > limit {
+					t.Errorf("%s has reached %d, and may be at most %d", name, use[name], limit)
+				}
+			}
+		} else if isKeptForDays(name) {
 			t.Logf("RESULT %s has grown by %d in the second half", name, samples[n-1][name]-samples[n/2-1][name])
 		} else if after > before+before/10 {
 			t.Errorf("%s has grown from %d to %d", name, before, after)

@@ -5,13 +5,16 @@ package e2e
 import (
 	"encoding/json"
 	"io"
+	"io/fs"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -23,6 +26,13 @@ import (
 // openStoreFiles are the open files of the stores of logs and metrics. Those keep all parts of each retained day open, and
 // merge small parts at long intervals.
 const openStoreFiles = "open files of logs and metrics"
+
+// These are the parts of what "paas nodes disk" reports as "state and other files".
+const (
+	raftLog    = "Raft log KiB"
+	logSpool   = "log spool KiB"
+	otherFiles = "state and other files KiB"
+)
 
 // profiledHost is a host whose program also serves Go's profiles.
 type profiledHost struct {
@@ -52,20 +62,14 @@ func newProfiledHost(t *testing.T) profiledHost {
 	return h
 }
 
-// resourceUse measures the server with its helper processes, and what it has on the disk and in Docker.
+// resourceUse measures the server with its helper processes, except for their memory, and what it has on the disk and in Docker.
 func (h profiledHost) resourceUse() resourceUse {
 	use := resourceUse{
 		"goroutines": h.numberIn(h.profile("goroutine?debug=1"), `total (\d+)`),
 		"heap KiB":   h.numberIn(h.profile("heap?debug=1&gc=1"), `# HeapAlloc = (\d+)`) >> 10,
 	}
-	processes, _ := filepath.Glob("/proc/[0-9]*") // the pattern is valid
-	for _, dir := range processes {
-		program, _ := os.Readlink(dir + "/exe") // the process may have ended
-		status, err := os.ReadFile(dir + "/status")
-		if program != h.bin || err != nil {
-			continue
-		}
-		files, _ := os.ReadDir(dir + "/fd")
+	for dir := range h.ownProcesses() {
+		files, _ := os.ReadDir(dir + "/fd") // the process may have ended
 		use["processes"]++
 		for _, f := range files {
 			if path, _ := os.Readlink(dir + "/fd/" + f.Name()); strings.HasPrefix(path, filepath.Join(h.data, "telemetry")) {
@@ -74,7 +78,6 @@ func (h profiledHost) resourceUse() resourceUse {
 				use["open files"]++
 			}
 		}
-		use["memory KiB"] += h.numberIn(string(status), `RssAnon:\s+(\d+)`)
 	}
 	for _, kind := range []string{"container", "image", "volume", "network"} {
 		args := []string{kind, "ls", "--quiet", "--filter", "label=paas.cluster=" + h.cluster()}
@@ -89,7 +92,61 @@ func (h profiledHost) resourceUse() resourceUse {
 		use[u.Kind+" KiB"] = u.Bytes >> 10
 		use["whole disk use KiB"] += u.Bytes >> 10
 	}
+	use[raftLog] = h.kibibytesOf("raft.db")
+	use[logSpool] = h.kibibytesOf("output")
+	use[otherFiles] -= use[raftLog] + use[logSpool]
 	return use
+}
+
+// ownProcesses returns the status files of the server and its helper processes, by their directories in /proc.
+func (h profiledHost) ownProcesses() map[string]string {
+	statuses := map[string]string{}
+	dirs, _ := filepath.Glob("/proc/[0-9]*") // the pattern is valid
+	for _, dir := range dirs {
+		if program, _ := os.Readlink(dir + "/exe"); program != h.bin { // the process may have ended
+			continue
+		}
+		if status, _ := os.ReadFile(dir + "/status"); strings.Contains(string(status), "RssAnon") {
+			statuses[dir] = string(status)
+		}
+	}
+	return statuses
+}
+
+// memoryUntil returns the resident memory of the server and its helper processes in KiB, for each second until end receives.
+func (h profiledHost) memoryUntil(end <-chan time.Time) (readings []int64) {
+	for {
+		var sum int64
+		for _, status := range h.ownProcesses() {
+			sum += h.numberIn(status, `RssAnon:\s+(\d+)`)
+		}
+		readings = append(readings, sum)
+		select {
+		case <-end:
+			return readings
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+// kibibytesOf returns the size of the file or directory in the data directory that has the given name. Like "paas nodes
+// disk", it does not count the holes of sparse files.
+func (h profiledHost) kibibytesOf(name string) int64 {
+	var size, files int64
+	_ = fs.WalkDir(os.DirFS(h.data), ".", func(path string, entry fs.DirEntry, err error) error { // it returns no error
+		if err != nil || entry.IsDir() || !slices.Contains(strings.Split(path, "/"), name) { // files vanish at any time
+			return nil
+		}
+		if info, err := entry.Info(); err == nil {
+			size += min(info.Size(), info.Sys().(*syscall.Stat_t).Blocks*512)
+			files++
+		}
+		return nil
+	})
+	if files == 0 {
+		h.t.Fatalf("%s does not contain %s", h.data, name)
+	}
+	return size >> 10
 }
 
 func (h profiledHost) profile(name string) string {
