@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"paas/cluster"
 )
@@ -69,6 +70,31 @@ func TestForwardingToASilentLeaderEndsWhileTheSenderWaits(t *testing.T) {
 		}
 		if _, err := to.roundTrip(req); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v, want the end of the context", err)
+		}
+	})
+}
+
+// An upgraded connection belongs to whoever gets the response, so the end of the request does not close it.
+func TestForwardingClosesAResponseThatArrivesAfterItsCancellation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		conn, leader := net.Pipe()
+		defer leader.Close()
+		respond := make(chan struct{})
+		to := &toLeader{transport: roundTripper(func(*http.Request) (*http.Response, error) {
+			<-respond
+			return &http.Response{StatusCode: http.StatusSwitchingProtocols, Body: conn}, nil
+		})}
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		if _, err := to.roundTrip(new(http.Request).WithContext(ctx)); !errors.Is(err, context.Canceled) {
+			t.Errorf("got %v, want the end of the context", err)
+		}
+		if err := leader.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
+			t.Fatal(err)
+		}
+		close(respond)
+		if _, err := leader.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
+			t.Errorf("the leader reads %v, want the end of the connection", err)
 		}
 	})
 }
