@@ -13,6 +13,9 @@ import (
 // fullCoverage is the number of seeds in which every pair of operations must meet.
 const fullCoverage = 200
 
+// pairAttempts limits the sequences for one pair that those seeds have missed.
+const pairAttempts = 10
+
 // modelCoverage counts what the seeds have exercised. Two operations meet if both succeed in the same place of one sequence.
 type modelCoverage struct {
 	seeds            int
@@ -27,18 +30,51 @@ func newModelCoverage() *modelCoverage {
 
 func (c *modelCoverage) add(story modelStory) {
 	c.seeds++
+	operations := modelOperations()
+	for _, r := range story {
+		name := r.step.operation
+		if r.refusal == nil {
+			c.succeeded[name]++
+		} else if operations[name].is(offProject) && r.step.place.project() != "" {
+			continue
+		}
+		c.tried[name]++
+	}
+	c.addMeetings(story)
+}
+
+func (c *modelCoverage) addMeetings(story modelStory) {
 	earlier := map[modelPlace][]string{}
 	for _, r := range story {
-		name, place := r.step.operation, r.step.place
-		c.tried[name]++
 		if r.refusal != nil {
 			continue
 		}
-		c.succeeded[name]++
+		name, place := r.step.operation, r.step.place
 		for _, first := range earlier[place] {
 			c.met[[2]string{first, name}] = true
 		}
 		earlier[place] = append(earlier[place], name)
+	}
+}
+
+// lacks reports whether two operations can meet, and have not.
+func (c *modelCoverage) lacks(a, b string) bool {
+	if a == b || c.met[[2]string{a, b}] || c.met[[2]string{b, a}] {
+		return false
+	}
+	operations := modelOperations()
+	return operations[a].canMeet(operations[b])
+}
+
+// complete runs short sequences for the pairs that chance has not brought together. Their seeds begin at first.
+func (c *modelCoverage) complete(t *testing.T, first uint64) {
+	names := slices.Sorted(maps.Keys(modelOperations()))
+	for i, a := range names {
+		for _, b := range names[i+1:] {
+			for seed := first; seed < first+pairAttempts && c.lacks(a, b); seed++ {
+				t.Run(a+" and "+b, func(t *testing.T) { c.addMeetings(checkSteps(t, seed, pairSteps(seed, a, b), false)) })
+			}
+		}
 	}
 }
 
@@ -56,7 +92,7 @@ func (c *modelCoverage) report(t *testing.T) {
 				either, both = either+1, both+1
 			case before || after:
 				either++
-			default:
+			case c.lacks(a, b):
 				missing = append(missing, b)
 			}
 		}

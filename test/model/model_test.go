@@ -23,31 +23,40 @@ func TestModel(t *testing.T) {
 	coverage := newModelCoverage()
 	for seed := first; seed <= max(first, last); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			steps, size := randomSteps(seed), clusterOf(seed)
+			steps := randomSteps(seed)
 			if text := os.Getenv("MODEL_STEPS"); text != "" {
 				steps = parseSteps(text)
 			}
-			story, failure := runModel(t, size, steps)
-			coverage.add(story)
-			if failure == nil {
-				return
-			}
-			steps = steps[:len(story)]
-			if last == 0 {
-				steps = shrink(steps, func(fewer []modelStep) bool {
-					shorter, err := runModel(t, size, fewer)
-					if err != nil {
-						story, failure = shorter, err
-					}
-					return err != nil
-				})
-			}
-			t.Errorf("%v\nafter:%s\nto repeat it: MODEL_STEPS=%q make model SEEDS=%d", failure, story, formatSteps(steps), seed)
+			coverage.add(checkSteps(t, seed, steps, last == 0))
 		})
+	}
+	if coverage.seeds >= fullCoverage {
+		coverage.complete(t, first)
 	}
 	if last > first {
 		coverage.report(t)
 	}
+}
+
+// checkSteps runs steps on the cluster of a seed, and reports a failure. If reduce is set, it reports only the steps that matter.
+func checkSteps(t *testing.T, seed uint64, steps []modelStep, reduce bool) modelStory {
+	whole, failure := runModel(t, clusterOf(seed), steps)
+	if failure == nil {
+		return whole
+	}
+	story := whole
+	steps = steps[:len(story)]
+	if reduce {
+		steps = shrink(steps, func(fewer []modelStep) bool {
+			shorter, err := runModel(t, clusterOf(seed), fewer)
+			if err != nil {
+				story, failure = shorter, err
+			}
+			return err != nil
+		})
+	}
+	t.Errorf("%v\nafter:%s\nto repeat it: MODEL_STEPS=%q make model SEEDS=%d", failure, story, formatSteps(steps), seed)
+	return whole
 }
 
 // clusterOf gives every tenth seed 3 servers, which cost several times as much as one.

@@ -20,6 +20,7 @@ type operationFlags uint
 
 const (
 	onProject  operationFlags = 1 << iota // it needs a place in a project
+	offProject                            // it is refused in a project, because the Compose file owns what it changes
 	onDatabase                            // it gets the app's database instead of the app
 	editsFile                             // it uses modelStep.edits
 	migrates                              // it may run a migration
@@ -28,6 +29,12 @@ const (
 )
 
 func (op modelOperation) is(flag operationFlags) bool { return op.flags&flag != 0 }
+
+// canMeet reports whether there is a place in which both operations can succeed.
+func (op modelOperation) canMeet(other modelOperation) bool {
+	both := op.flags | other.flags
+	return both&onProject == 0 || both&offProject == 0
+}
 
 func modelOperations() map[string]modelOperation {
 	all := appOperations()
@@ -120,7 +127,7 @@ func dataOperations() map[string]modelOperation {
 		"move two volumes":                 {1, (*model).moveTwoVolumes, byNobody},
 		"download a volume":                {1, (*model).download, 0},
 		"attach an old volume":             {1, (*model).attachOld, 0},
-		"keep a file":                      {1, (*model).keepFile, 0},
+		"keep a file":                      {1, (*model).keepFile, offProject},
 		"detach the volume":                {1, (*model).detach, 0},
 		"destroy a volume":                 {2, (*model).destroyVolume, 0},
 		"schedule backups":                 {1, (*model).scheduleBackups, 0},

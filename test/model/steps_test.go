@@ -122,6 +122,27 @@ func randomSteps(seed uint64) []modelStep {
 	return steps
 }
 
+// pairSteps alternates two operations in one place. The first random steps of the seed come before them in that place, because
+// many operations succeed only after others.
+func pairSteps(seed uint64, a, b string) []modelStep {
+	r, operations := rand.New(rand.NewPCG(seed, 1)), modelOperations()
+	steps := randomSteps(seed)[:modelSteps/4]
+	near := placesAround(steps[0].place.root())
+	place := near[0]
+	if operations[a].is(offProject) || operations[b].is(offProject) {
+		place = near[len(near)-1]
+	}
+	for i, s := range steps {
+		if !operations[s.operation].is(onProject) {
+			steps[i].place = place
+		}
+	}
+	for _, name := range slices.Repeat([]string{a, b}, 3) {
+		steps = append(steps, modelStep{operation: name, place: place, n: r.IntN(120)})
+	}
+	return steps
+}
+
 func TestStepsCanBeReplayedFromTheirText(t *testing.T) {
 	if text := formatSteps(randomSteps(1)); formatSteps(parseSteps(text)) != text {
 		t.Errorf("%s\nbecame\n%s", text, formatSteps(parseSteps(text)))
