@@ -103,14 +103,14 @@ func isKeptForDays(name string) bool {
 	return isSize && slices.Contains(kinds, kind) || name == openStoreFiles
 }
 
-// fixedLimit returns the limit in KiB of a resource that is emptied at long intervals, and so shows no trend in a few samples.
+// fixedLimit returns the limit in KiB of a resource that changes in large steps, and so shows no trend in a few samples.
 func fixedLimit(name string, samples int) (limit int64, ok bool) {
 	switch name {
 	case logSpool: // a file of 4 MiB is deleted once it is full and has been sent
 		return 5 << 10, true
 	case raftLog: // Raft keeps at least 10,240 entries, which are more than this test appends
 		return int64(samples) << 10, true
-	case otherFiles: // they are small, and are measured as a difference to the spool, which grows meanwhile
+	case otherFiles: // they are so small that one temporary file or snapshot of the state adds more than 10%
 		return 1 << 10, true
 	}
 	return 0, false

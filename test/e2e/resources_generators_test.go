@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"io"
 	"io/fs"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -92,9 +93,7 @@ func (h profiledHost) resourceUse() resourceUse {
 		use[u.Kind+" KiB"] = u.Bytes >> 10
 		use["whole disk use KiB"] += u.Bytes >> 10
 	}
-	use[raftLog] = h.kibibytesOf("raft.db")
-	use[logSpool] = h.kibibytesOf("output")
-	use[otherFiles] -= use[raftLog] + use[logSpool]
+	maps.Copy(use, h.stateFiles())
 	return use
 }
 
@@ -129,24 +128,37 @@ func (h profiledHost) memoryUntil(end <-chan time.Time) (readings []int64) {
 	}
 }
 
-// kibibytesOf returns the size of the file or directory in the data directory that has the given name. Like "paas nodes
-// disk", it does not count the holes of sparse files.
-func (h profiledHost) kibibytesOf(name string) int64 {
-	var size, files int64
+// stateFiles divides what "paas nodes disk" reports as "state and other files". It reads all parts in one walk, because
+// the spool can shrink by 4 MiB at any time. Like that command, it does not count the holes of sparse files.
+func (h profiledHost) stateFiles() resourceUse {
+	reportedSeparately := []string{"telemetry", "registry", "backups", "git", "builds"}
+	use := resourceUse{}
 	_ = fs.WalkDir(os.DirFS(h.data), ".", func(path string, entry fs.DirEntry, err error) error { // it returns no error
-		if err != nil || entry.IsDir() || !slices.Contains(strings.Split(path, "/"), name) { // files vanish at any time
+		if slices.Contains(reportedSeparately, path) {
+			return fs.SkipDir
+		}
+		if err != nil || entry.IsDir() { // files vanish at any time
 			return nil
 		}
+		part := otherFiles
+		if entry.Name() == "raft.db" {
+			part = raftLog
+		} else if slices.Contains(strings.Split(path, "/"), "output") {
+			part = logSpool
+		}
 		if info, err := entry.Info(); err == nil {
-			size += min(info.Size(), info.Sys().(*syscall.Stat_t).Blocks*512)
-			files++
+			use[part] += min(info.Size(), info.Sys().(*syscall.Stat_t).Blocks*512)
 		}
 		return nil
 	})
-	if files == 0 {
-		h.t.Fatalf("%s does not contain %s", h.data, name)
+	for _, part := range []string{raftLog, logSpool, otherFiles} {
+		size, found := use[part]
+		if !found {
+			h.t.Fatalf("%s has no file that counts as %q", h.data, part)
+		}
+		use[part] = size >> 10
 	}
-	return size >> 10
+	return use
 }
 
 func (h profiledHost) profile(name string) string {
