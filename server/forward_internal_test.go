@@ -74,7 +74,7 @@ func TestForwardingToASilentLeaderEndsWhileTheSenderWaits(t *testing.T) {
 	})
 }
 
-// An upgraded connection belongs to whoever gets the response, so the end of the request does not close it.
+// Canceling a request does not close an upgraded connection, so the forwarder has to close the response body.
 func TestForwardingClosesAResponseThatArrivesAfterItsCancellation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		conn, leader := net.Pipe()
