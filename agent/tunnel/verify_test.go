@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"paas/agent/engine"
 	"paas/api/mesh"
@@ -81,6 +83,58 @@ func TestAnEndedReplicasAddressIsNotDialed(t *testing.T) {
 		t.Errorf("back at its old address: %v", err)
 	}
 }
+
+func TestAFrozenEngineDelaysOnlyAddressesThatMayHaveChanged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := observations{"a-1": {Observation: cluster.Observation{ContainerID: "c1", Address: "172.18.0.2:8080"}}}
+		frozen := true
+		o := NewVerifier(b.get, func(ctx context.Context, _ string) (engine.Container, error) {
+			if !frozen {
+				return engine.Container{}, engine.ErrNoContainer
+			}
+			<-ctx.Done()
+			return engine.Container{}, ctx.Err()
+		})
+		const dialTimeout = time.Minute
+		expect := func(address string, accepted bool, wait time.Duration) {
+			t.Helper()
+			ctx, cancel := context.WithTimeout(t.Context(), dialTimeout)
+			defer cancel()
+			began := time.Now()
+			err := o.Confirm(ctx, cluster.Upstream{Allocation: "a-1", Address: address})
+			if waited := time.Since(began); (err == nil) != accepted || waited != wait {
+				t.Errorf("%s: got %v after %v, want accepted = %t after %v", address, err, waited, accepted, wait)
+			}
+		}
+		expect("172.18.0.2:8080", true, inspectTimeout)
+		expect("172.18.0.2:8080", true, 0)
+		expect("172.18.0.9:8080", false, dialTimeout)
+		expect("172.18.0.2:8080", true, inspectTimeout)
+		frozen = false
+		time.Sleep(inspectBackoff)
+		expect("172.18.0.2:8080", false, 0)
+
+		frozen = true
+		containers := o.Watch(oneContainer{c: engine.Container{ID: "c1", Allocation: "a-1", Running: true, IP: "172.18.0.2"}})
+		if err := containers.Start(t.Context(), "c2"); err != nil {
+			t.Fatal(err)
+		}
+		expect("172.18.0.2:8080", false, dialTimeout)
+		if _, err := containers.Inspect(t.Context(), "c1"); err != nil {
+			t.Fatal(err)
+		}
+		expect("172.18.0.2:8080", true, 0)
+	})
+}
+
+type oneContainer struct {
+	engine.Containers
+	c engine.Container
+}
+
+func (oneContainer) Start(context.Context, string) error { return nil }
+
+func (o oneContainer) Inspect(context.Context, string) (engine.Container, error) { return o.c, nil }
 
 type observations map[cluster.AllocationID]mesh.Observed
 

@@ -187,15 +187,23 @@ func minorOf(api string) int {
 	return n
 }
 
-// engineFor is CheckEngine for a server. Where paas ran before, replicas may run
-// that are served without an engine, as long as that is not there.
+// engineFor checks Docker before a server or an agent starts. If paas has run in dir before, it only warns of a Docker
+// that is unavailable, because the router can serve the containers that still run.
 func engineFor(ctx context.Context, in *command.Invocation, dir string) error {
-	_, err := CheckEngine(ctx)
-	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
-		if _, none := command.ReadRecord(dir); none == nil {
-			in.Out.Warnf("%s: running apps are still served until Docker is available", display.AsError(err).Message)
-			return nil
-		}
+	f := askEngine(ctx)
+	err := judgeEngine(f)
+	if _, noRecord := command.ReadRecord(dir); noRecord == nil && f.isUnavailable() {
+		in.Out.Warnf("%s: running apps are still served until Docker is available", display.AsError(err).Message)
+		return nil
 	}
 	return err
+}
+
+// isUnavailable reports whether Docker is stopped, or does not respond. Unlike a wrong setup, that can end by itself.
+func (f *engineFacts) isUnavailable() bool {
+	if f.Dial != nil {
+		return !errors.Is(f.Dial, os.ErrPermission)
+	}
+	var wrongContext *cluster.Error
+	return f.Ask != nil && !errors.As(f.Ask, &wrongContext)
 }

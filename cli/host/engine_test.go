@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/docker/docker/client"
 
@@ -29,22 +30,52 @@ func TestDockerHostIsNamed(t *testing.T) {
 	}
 }
 
-// TestServerStartsAgainWithoutItsEngine: with live-restore the replicas of a host
-// run on while the engine is away, and its router has to reach them.
+// Containers keep running while Docker hangs or, with live-restore, restarts. The host's router has to serve them.
 func TestServerStartsAgainWithoutItsEngine(t *testing.T) {
-	t.Setenv(client.EnvOverrideHost, "unix://"+filepath.Join(t.TempDir(), "nothing.sock"))
-	var said bytes.Buffer
-	none := func(string) string { return "" }
-	in := &command.Invocation{Program: &command.Program{Env: none, Out: display.NewOutput(io.Discard, &said, none)}}
-	dir := t.TempDir()
-	if err := engineFor(t.Context(), in, dir); err == nil || said.Len() > 0 {
-		t.Errorf("the first start needs an engine: got %v, said %q", err, &said)
-	}
-	if err := (&command.UpRecord{}).Write(dir); err != nil {
-		t.Fatal(err)
-	}
-	if err := engineFor(t.Context(), in, dir); err != nil || !strings.Contains(said.String(), "running apps are still served") {
-		t.Errorf("got %v, said %q", err, &said)
+	for name, c := range map[string]struct {
+		engine http.HandlerFunc // nil if there is no socket
+		starts bool
+	}{
+		"stopped": {nil, true},
+		"frozen":  {func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, true},
+		"exiting": {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, true},
+		"too old": {func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{"ApiVersion":"1.30"}`) }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			socket := filepath.Join(dir, "s")
+			t.Setenv(client.EnvOverrideHost, "unix://"+socket)
+			if c.engine != nil {
+				listener, err := net.Listen("unix", socket)
+				if err != nil {
+					t.Fatal(err)
+				}
+				engine := &httptest.Server{Listener: listener, Config: &http.Server{Handler: c.engine}}
+				engine.Start()
+				defer engine.Close()
+			}
+			var said bytes.Buffer
+			none := func(string) string { return "" }
+			in := &command.Invocation{Program: &command.Program{Env: none, Out: display.NewOutput(io.Discard, &said, none)}}
+			start := func() error {
+				if name != "frozen" {
+					return engineFor(t.Context(), in, dir)
+				}
+				ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+				defer cancel()
+				return engineFor(ctx, in, dir)
+			}
+			if err := start(); err == nil || said.Len() > 0 {
+				t.Errorf("the first start needs an engine: got %v, said %q", err, &said)
+			}
+			if err := (&command.UpRecord{}).Write(dir); err != nil {
+				t.Fatal(err)
+			}
+			err := start()
+			if c.starts != (err == nil) || c.starts != strings.Contains(said.String(), "running apps are still served") {
+				t.Errorf("got %v, said %q", err, &said)
+			}
+		})
 	}
 }
 

@@ -3,7 +3,9 @@
 package e2e
 
 import (
+	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -34,15 +36,55 @@ func TestFaultClusterSilentEngine(t *testing.T) {
 	}
 }
 
-// stopEngine stops the host's dockerd until the test ends.
-func (m *member) stopEngine(t *testing.T) {
+// TestFaultStartWithAFrozenEngine restarts a server and an agent whose engines accept connections but do not respond.
+// Their routers must serve the containers that still run.
+func TestFaultStartWithAFrozenEngine(t *testing.T) {
+	f := newFleet(t, plan{servers: 1, agents: 1})
+	dir := f.deployProbe("shop", 2)
+	before := f.allContainers("shop")
+	var thaws []func()
+	for _, m := range f.members {
+		thaws = append(thaws, m.stopEngine(t))
+		m.end(syscall.SIGTERM)
+	}
+	for _, m := range f.members {
+		m.start()
+	}
+	for _, m := range f.members {
+		f.await("the router of "+m.name+" serves", time.Minute, func() string {
+			if !m.running() {
+				t.Fatalf("%s has exited:\n%s", m.name, m.said())
+			}
+			if whoAnswers(f.through(m).client, "shop") == "" {
+				return "no replica responds"
+			}
+			return ""
+		})
+		contains(t, "the log of "+m.name, m.said(), "Docker is not responding: running apps are still served")
+	}
+	f.serving("shop", 2, nil, 30*time.Second)
+	t.Logf("\n%s", f.told("nodes"))
+	for _, thaw := range thaws {
+		thaw()
+	}
+	f.healthy("shop", 2, time.Minute)
+	if after := f.allContainers("shop"); !slices.Equal(after, before) {
+		t.Errorf("the containers were %v, and are now %v", before, after)
+	}
+	f.must(dir, "config", "set", "GREETING=hello")
+}
+
+// stopEngine stops the host's dockerd until thaw is called or the test ends.
+func (m *member) stopEngine(t *testing.T) (thaw func()) {
 	t.Helper()
 	full := m.f.bed.command("exec", m.index, "cat", "/run/docker.pid")
 	out, _, code := m.f.run(m.f.home, "", full[0], full[1:]...)
-	if pid := strings.TrimSpace(out); code == 0 && pid != "" {
-		m.f.bed.must(t, "exec", m.index, "kill", "-STOP", pid)
-		t.Cleanup(func() { m.f.bed.must(t, "exec", m.index, "kill", "-CONT", pid) })
-		return
+	pid := strings.TrimSpace(out)
+	if code != 0 || pid == "" {
+		t.Fatalf("no dockerd runs on %s", m.name)
 	}
-	t.Fatalf("no dockerd runs on %s", m.name)
+	m.f.bed.must(t, "exec", m.index, "kill", "-STOP", pid)
+	thaw = func() { m.f.bed.must(t, "exec", m.index, "kill", "-CONT", pid) }
+	t.Cleanup(thaw)
+	return thaw
 }
