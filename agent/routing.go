@@ -171,7 +171,6 @@ func (a *Agent) openTunnels() {
 	confirm := func(context.Context, cluster.Upstream) error { return engine.ErrNoApps }
 	if a.config.Apps {
 		a.origins = tunnel.NewVerifier(a.board.Get, a.runtime.Containers.Inspect)
-		a.runtime.Containers = a.origins.Watch(a.runtime.Containers)
 		confirm = a.origins.ConfirmRemote
 	}
 	a.tunnelDialer = tunnel.NewDialer(a.dialer.Dial)

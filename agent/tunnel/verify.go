@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/netip"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"paas/agent/engine"
@@ -14,25 +13,20 @@ import (
 	"paas/cluster"
 )
 
-const (
-	// inspectTimeout is how long a connection waits for Docker to confirm an address that an earlier process observed.
-	inspectTimeout = 250 * time.Millisecond
-	// inspectBackoff is how long Docker is not asked about such addresses after a timeout.
-	inspectBackoff = 5 * time.Second
-)
+// inspectTimeout is how long a connection waits for Docker before the kernel is asked.
+const inspectTimeout = 250 * time.Millisecond
 
 // Verifier knows which replicas of this node are at the address that a route names.
 // A route may be older than this process, or than the host's last boot: by then
 // its address can be another app's, or lead out of the host, and a request with
 // its cookies must not go there. It is safe for concurrent use.
 type Verifier struct {
-	inspect  func(ctx context.Context, id string) (engine.Container, error)
-	observed func(cluster.AllocationID) (mesh.Observed, bool)
-	started  atomic.Bool // this process has started a container, which may have taken the address of an exited one
+	inspect   func(ctx context.Context, id string) (engine.Container, error)
+	addressOf func(container string) (netip.Addr, bool)
+	observed  func(cluster.AllocationID) (mesh.Observed, bool)
 
-	mu       sync.Mutex
-	seen     map[cluster.AllocationID]place // where a replica was found by this process
-	timedOut time.Time                      // when Docker last exceeded inspectTimeout
+	mu   sync.Mutex
+	seen map[cluster.AllocationID]place // where a replica was found by this process
 }
 
 // place is a container at an IP address.
@@ -49,13 +43,13 @@ func NewVerifier(
 	observed func(cluster.AllocationID) (mesh.Observed, bool),
 	inspect func(ctx context.Context, id string) (engine.Container, error),
 ) *Verifier {
-	return &Verifier{inspect: inspect, observed: observed, seen: map[cluster.AllocationID]place{}}
+	return &Verifier{inspect: inspect, addressOf: engine.AddressOf, observed: observed, seen: map[cluster.AllocationID]place{}}
 }
 
 // Confirm returns KindUnavailable for an upstream that is not at the address in its route. It asks Docker once per
 // replica and address, and again if the replica has exited since: Docker reuses the address immediately, and the next
-// table may take seconds on a slow disk. Containers can serve without Docker, so the upstream is accepted if Docker is
-// down. If it hangs, only the last observed address is accepted, and only while no other container can have taken it.
+// table may take seconds on a slow disk. If Docker is down, the upstream is accepted, because containers can serve
+// without it.
 func (o *Verifier) Confirm(ctx context.Context, u cluster.Upstream) error {
 	o.mu.Lock()
 	known := o.seen[u.Allocation]
@@ -65,16 +59,10 @@ func (o *Verifier) Confirm(ctx context.Context, u cluster.Upstream) error {
 		return notThere(u)
 	}
 	now := place{last.Observation.ContainerID, hostOf(u.Address)}
-	inspect := o.inspect
-	if now.ip != "" && hostOf(last.Observation.Address) == now.ip {
-		if known == now {
-			return nil
-		}
-		if !o.started.Load() {
-			inspect = o.inspectBriefly
-		}
+	if known == now && hostOf(last.Observation.Address) == now.ip {
+		return nil
 	}
-	c, err := inspect(ctx, last.Observation.ContainerID)
+	c, err := o.find(ctx, u.Allocation, last.Observation.ContainerID)
 	if errors.Is(err, engine.ErrNoContainer) {
 		return notThere(u)
 	}
@@ -84,57 +72,25 @@ func (o *Verifier) Confirm(ctx context.Context, u cluster.Upstream) error {
 	if now.ip == "" || !c.Running || c.Allocation != u.Allocation || c.IP != now.ip {
 		return notThere(u)
 	}
-	o.remember(u.Allocation, now)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.seen[u.Allocation] = now
 	return nil
 }
 
-// inspectBriefly inspects a container, unless Docker takes longer than inspectTimeout or has recently done so.
-func (o *Verifier) inspectBriefly(ctx context.Context, id string) (engine.Container, error) {
-	o.mu.Lock()
-	timedOut := o.timedOut
-	o.mu.Unlock()
-	if time.Since(timedOut) < inspectBackoff {
-		return engine.Container{}, context.DeadlineExceeded
-	}
+// find inspects the container of an allocation. If Docker hangs, a container that the kernel shows as running does not
+// wait for it.
+func (o *Verifier) find(ctx context.Context, id cluster.AllocationID, container string) (engine.Container, error) {
 	brief, cancel := context.WithTimeout(ctx, inspectTimeout)
 	defer cancel()
-	c, err := o.inspect(brief, id)
-	if brief.Err() != nil && ctx.Err() == nil {
-		o.mu.Lock()
-		defer o.mu.Unlock()
-		o.timedOut = time.Now()
+	c, err := o.inspect(brief, container)
+	if err == nil || brief.Err() == nil {
+		return c, err
 	}
-	return c, err
-}
-
-// Watch wraps containers so that o learns of their starts and addresses. All replicas must be managed through the result.
-func (o *Verifier) Watch(containers engine.Containers) engine.Containers {
-	return watchedContainers{containers, o}
-}
-
-type watchedContainers struct {
-	engine.Containers
-	verifier *Verifier
-}
-
-func (w watchedContainers) Start(ctx context.Context, id string) error {
-	w.verifier.started.Store(true)
-	return w.Containers.Start(ctx, id)
-}
-
-// Inspect remembers the address of a running replica, so that its first request does not depend on Docker.
-func (w watchedContainers) Inspect(ctx context.Context, id string) (engine.Container, error) {
-	c, err := w.Containers.Inspect(ctx, id)
-	if err == nil && c.Running && c.IP != "" && c.OneOff == "" {
-		w.verifier.remember(c.Allocation, place{c.ID, c.IP})
+	if ip, ok := o.addressOf(container); ok {
+		return engine.Container{ID: container, Allocation: id, Running: true, IP: ip.String()}, nil
 	}
-	return c, err
-}
-
-func (o *Verifier) remember(id cluster.AllocationID, p place) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.seen[id] = p
+	return o.inspect(ctx, container)
 }
 
 // ConfirmRemote is Confirm for a request from another host, whose address is not trusted: it must be the one that this
@@ -159,12 +115,14 @@ func (o *Verifier) Locate(ctx context.Context, id cluster.AllocationID) (netip.A
 		return netip.Addr{}, false
 	}
 	if known.container != container {
-		c, err := o.inspect(ctx, container)
+		c, err := o.find(ctx, id, container)
 		if err != nil || !c.Running || c.Allocation != id || c.IP == "" {
 			return netip.Addr{}, false
 		}
 		known = place{container, c.IP}
-		o.remember(id, known)
+		o.mu.Lock()
+		o.seen[id] = known
+		o.mu.Unlock()
 	}
 	ip, err := netip.ParseAddr(known.ip)
 	return ip, err == nil

@@ -3,6 +3,7 @@ package tunnel
 import (
 	"context"
 	"errors"
+	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -84,57 +85,51 @@ func TestAnEndedReplicasAddressIsNotDialed(t *testing.T) {
 	}
 }
 
-func TestAFrozenEngineDelaysOnlyAddressesThatMayHaveChanged(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := observations{"a-1": {Observation: cluster.Observation{ContainerID: "c1", Address: "172.18.0.2:8080"}}}
-		frozen := true
-		o := NewVerifier(b.get, func(ctx context.Context, _ string) (engine.Container, error) {
-			if !frozen {
-				return engine.Container{}, engine.ErrNoContainer
-			}
-			<-ctx.Done()
-			return engine.Container{}, ctx.Err()
+func TestTheKernelConfirmsReplicasWhileDockerHangs(t *testing.T) {
+	const dialTimeout = time.Minute
+	up := cluster.Upstream{Allocation: "a-1", Address: "172.18.0.2:8080"}
+	for name, c := range map[string]struct {
+		kernel   string // the container's address; "" if it has exited
+		accepted bool
+		waits    time.Duration // for two connections
+	}{
+		"there":     {"172.18.0.2", true, inspectTimeout},
+		"elsewhere": {"172.18.0.3", false, 2 * inspectTimeout},
+		"exited":    {"", false, 2 * dialTimeout},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b := observations{"a-1": {Observation: cluster.Observation{ContainerID: "c1", Address: up.Address}}}
+				o := NewVerifier(b.get, func(ctx context.Context, _ string) (engine.Container, error) {
+					<-ctx.Done()
+					return engine.Container{}, ctx.Err()
+				})
+				o.addressOf = func(container string) (netip.Addr, bool) {
+					ip, err := netip.ParseAddr(c.kernel)
+					return ip, err == nil && container == "c1"
+				}
+				dial := func() context.Context {
+					ctx, cancel := context.WithTimeout(t.Context(), dialTimeout)
+					t.Cleanup(cancel)
+					return ctx
+				}
+				began := time.Now()
+				for range 2 {
+					if err := o.Confirm(dial(), up); (err == nil) != c.accepted {
+						t.Errorf("Confirm: got %v", err)
+					}
+				}
+				if waited := time.Since(began); waited != c.waits {
+					t.Errorf("waited %v, want %v", waited, c.waits)
+				}
+				o.Forget("a-1")
+				if ip, ok := o.Locate(dial(), "a-1"); ok != (c.kernel != "") || ok && ip.String() != c.kernel {
+					t.Errorf("Locate: got %v, %t", ip, ok)
+				}
+			})
 		})
-		const dialTimeout = time.Minute
-		expect := func(address string, accepted bool, wait time.Duration) {
-			t.Helper()
-			ctx, cancel := context.WithTimeout(t.Context(), dialTimeout)
-			defer cancel()
-			began := time.Now()
-			err := o.Confirm(ctx, cluster.Upstream{Allocation: "a-1", Address: address})
-			if waited := time.Since(began); (err == nil) != accepted || waited != wait {
-				t.Errorf("%s: got %v after %v, want accepted = %t after %v", address, err, waited, accepted, wait)
-			}
-		}
-		expect("172.18.0.2:8080", true, inspectTimeout)
-		expect("172.18.0.2:8080", true, 0)
-		expect("172.18.0.9:8080", false, dialTimeout)
-		expect("172.18.0.2:8080", true, inspectTimeout)
-		frozen = false
-		time.Sleep(inspectBackoff)
-		expect("172.18.0.2:8080", false, 0)
-
-		frozen = true
-		containers := o.Watch(oneContainer{c: engine.Container{ID: "c1", Allocation: "a-1", Running: true, IP: "172.18.0.2"}})
-		if err := containers.Start(t.Context(), "c2"); err != nil {
-			t.Fatal(err)
-		}
-		expect("172.18.0.2:8080", false, dialTimeout)
-		if _, err := containers.Inspect(t.Context(), "c1"); err != nil {
-			t.Fatal(err)
-		}
-		expect("172.18.0.2:8080", true, 0)
-	})
+	}
 }
-
-type oneContainer struct {
-	engine.Containers
-	c engine.Container
-}
-
-func (oneContainer) Start(context.Context, string) error { return nil }
-
-func (o oneContainer) Inspect(context.Context, string) (engine.Container, error) { return o.c, nil }
 
 type observations map[cluster.AllocationID]mesh.Observed
 

@@ -204,6 +204,5 @@ func (f *engineFacts) isUnavailable() bool {
 	if f.Dial != nil {
 		return !errors.Is(f.Dial, os.ErrPermission)
 	}
-	var wrongContext *cluster.Error
-	return f.Ask != nil && !errors.As(f.Ask, &wrongContext)
+	return errors.Is(f.Ask, context.DeadlineExceeded) || client.IsErrConnectionFailed(f.Ask)
 }

@@ -36,10 +36,11 @@ func TestServerStartsAgainWithoutItsEngine(t *testing.T) {
 		engine http.HandlerFunc // nil if there is no socket
 		starts bool
 	}{
-		"stopped": {nil, true},
-		"frozen":  {func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, true},
-		"exiting": {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, true},
-		"too old": {func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{"ApiVersion":"1.30"}`) }, false},
+		"stopped":  {nil, true},
+		"frozen":   {func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, true},
+		"exiting":  {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, true},
+		"refusing": {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }, false},
+		"too old":  {func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{"ApiVersion":"1.30"}`) }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
