@@ -171,3 +171,24 @@ func TestARestoredClusterRunsNoTaskAgain(t *testing.T) {
 		wantFailure(h, id, 0, "restored from a backup")
 	})
 }
+
+func TestANewTaskWaitsForTheNodesThatHaveNotFoundTheLeaderYet(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		h.Agent.Programs = &servertest.StubPrograms{Logins: map[cluster.VolumeID]string{}, Replicates: true}
+		standby := func(action string) api.TaskStep {
+			return api.TaskStep{App: "db", Standby: &api.ChangeStandby{Action: action}}
+		}
+		h.Must(h.RunTask(h.Client, api.TaskStep{Database: &api.CreateService{Name: "db", Kind: "postgres", Plan: "tiny"}}))
+		other := h.Adopt("node-2")
+		servertest.PassTime(5 * time.Second)
+		h.Must(h.RunTask(h.Client, standby(api.StandbyAsync)))
+		other.StopAgent()
+		h.Must(h.StepDown())
+		result := make(chan error, 1)
+		go func() { result <- h.RunTask(h.Client, standby(api.StandbyFailOver)) }()
+		servertest.PassTime(time.Second)
+		other.StartAgent()
+		h.Must(<-result)
+	})
+}

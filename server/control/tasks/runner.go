@@ -13,7 +13,7 @@ import (
 	"paas/store/command"
 )
 
-// nodeWait limits how long an inherited task waits for the nodes to find the new leader.
+// nodeWait is the time after an election in which tasks wait for the nodes to find the new leader.
 const nodeWait = 15 * time.Second
 
 func runningTasks(st *cluster.State) (ids []cluster.TaskID) {
@@ -45,12 +45,12 @@ func (m *Manager) PendingReleases(st *cluster.State) (all []control.PendingRelea
 
 // runTasks drives every task to its end, until ctx ends.
 func (m *Manager) runTasks(ctx context.Context) error {
-	began := m.Store.State().Index()
+	began, reconnectBy := m.Store.State().Index(), time.Now().Add(nodeWait)
 	return control.ForEachAfter(ctx, m.Plane, time.Millisecond, cluster.Diff.TasksChanged, runningTasks, func(ctx context.Context, id cluster.TaskID) {
 		defer m.pruneOutputs()
 		defer m.outputOf(id).begin()
 		if t, err := m.Store.State().Task(id); err == nil && t.State == cluster.TaskRunning {
-			m.runTask(ctx, &step{Manager: m, task: t, inherited: t.Index <= began, stale: time.Since(t.UpdatedAt) > control.MaxTaskPause})
+			m.runTask(ctx, &step{Manager: m, task: t, inherited: t.Index <= began, stale: time.Since(t.UpdatedAt) > control.MaxTaskPause}, reconnectBy)
 		}
 	})
 }
@@ -65,8 +65,9 @@ func (m *Manager) propose(ctx context.Context, c command.Command) bool {
 	return false
 }
 
-// runTask runs the remaining steps and records the result, unless the term ends first.
-func (m *Manager) runTask(ctx context.Context, s *step) {
+// runTask runs the remaining steps and records the result, unless the term ends first. Until reconnectBy, it first waits
+// for the nodes, whose replicas a step would otherwise report as not running. A new deployment leaves that to its build.
+func (m *Manager) runTask(ctx context.Context, s *step, reconnectBy time.Time) {
 	id, output := s.task.ID, m.outputOf(s.task.ID)
 	end := command.AdvanceTask{ID: id, Step: s.task.Step, End: cluster.TaskSucceeded}
 	d, failure := m.open(s.task)
@@ -74,8 +75,8 @@ func (m *Manager) runTask(ctx context.Context, s *step) {
 	if s.task.Attempts > 0 {
 		s.report.Step("Continuing after a restart or a leader change")
 	}
-	if s.inherited {
-		m.awaitNodes(ctx)
+	if s.inherited || failure == nil && !m.operations[d.Inputs[s.task.Step].Name()].Releases {
+		m.awaitNodes(ctx, reconnectBy)
 	}
 	lockErr := m.awaitLocks(ctx, s.report, id)
 	failure = cmp.Or(failure, lockErr)
@@ -106,15 +107,17 @@ func (m *Manager) runTask(ctx context.Context, s *step) {
 	m.propose(ctx, end)
 }
 
-// awaitNodes waits until the nodes that are up have connected to this leader, for at most nodeWait.
-func (m *Manager) awaitNodes(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, nodeWait)
+// awaitNodes waits until each node has connected to this leader or is no longer up, or until the deadline.
+func (m *Manager) awaitNodes(ctx context.Context, deadline time.Time) {
+	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
+	isAwaited := func(id cluster.NodeID) bool {
+		n, err := m.Store.State().Node(id)
+		return err == nil && n.State == cluster.NodeUp && !m.config.Connected(id)
+	}
 	for n := range m.Store.State().Nodes() {
-		for n.State == cluster.NodeUp && !m.config.Connected(n.ID) {
-			if wait.Sleep(ctx, 100*time.Millisecond) != nil {
-				return
-			}
+		for ctx.Err() == nil && isAwaited(n.ID) {
+			_ = wait.Sleep(ctx, 100*time.Millisecond) // the loop checks ctx
 		}
 	}
 }
