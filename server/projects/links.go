@@ -155,21 +155,25 @@ func reaches(from, to *service) bool {
 }
 
 // finishLinks returns the variables of the service's links, and the links that have left the file. Those to services
-// of the project only lose their variable, because connect decides about them.
+// of the project only lose their variable, because connect decides about them. A variable that was set by command stays
+// with its link, unless the file gives it another value.
 func (p *pass) finishLinks(s *service, stated []link) (variables map[cluster.AppName]string, unlinks []cluster.AppName) {
 	app := p.app(s)
 	variables = map[cluster.AppName]string{}
 	for _, l := range app.Links {
 		i := slices.IndexFunc(stated, func(o link) bool { return o.to.Name == l.To })
 		_, overridden := s.Env[l.Variable]
+		overridden = overridden || l.Variable != "" && slices.ContainsFunc(stated, func(o link) bool { return o.variable == l.Variable })
+		value, isSet := app.Config[l.Variable]
+		removed := !isSet || value.Shared != 0
 		to, _ := p.st.App(l.To)
 		switch owned := slices.Contains(app.Project.Owned.Links, l.Host); {
-		case i >= 0:
+		case i >= 0 && stated[i].variable != "":
 			variables[l.To] = stated[i].variable
-		case owned && to != nil && !app.SameProject(to):
+		case i < 0 && owned && to != nil && !app.SameProject(to):
 			unlinks = append(unlinks, l.To)
 			s.record(remove, "link", "%s", l.To)
-		case owned, overridden, l.Variable != "" && slices.ContainsFunc(stated, func(o link) bool { return o.variable == l.Variable }):
+		case overridden, removed && (owned || i >= 0):
 			variables[l.To] = ""
 		}
 	}

@@ -199,6 +199,8 @@ func projectScenarios() map[string]string {
 			push a commit @ 3!; approve the commit`,
 		"a commit does not leave only the direct URL": `
 			push a commit @site/web; copy the URL; push a commit @ no-database!; approve the commit; link`,
+		"a clone that is continued keeps the link that was added meanwhile": `
+			apply and confirm @site/web 0 no-database migrate; clone @site-qa/web 12 failing!; refer to the database @ 47; clone @ 71`,
 		"secrets outlast a service, but not a project": `
 			share a variable @shop/web; prune; change the leader @shop/store; apply @shop/web; recreate the project @ 1;
 			team: deploy!`,
