@@ -35,16 +35,17 @@ func (m *model) moveTwoVolumes(app cluster.AppName, n int) error {
 	return cmp.Or(err, detachErr)
 }
 
-// moveToNextNode requires that all volumes next to v arrive with their data. With one node, the move must change nothing.
+// moveToNextNode requires that all volumes next to v arrive with their data. A move to v's own node, or to one
+// that is reserved for builds, must be refused.
 func (m *model) moveToNextNode(v *cluster.Volume, entries int) error {
 	at := slices.IndexFunc(m.servers, func(h *servertest.Host) bool { return h.Server.Node().ID == v.Node })
 	to := servertest.Pick(m.servers, at+1).Server.Node().ID
 	in := api.CopyVolume{Action: api.CopyMove, Name: cluster.VolumeName(fmt.Sprint("moved-", m.next())), Node: string(to)}
 	client, sources := m.client(), m.state().ColocatedWith(v)
 	move := func() error { return servertest.ErrorOf(client.CopyVolume(m.ctx(), v.App, v.Name, in, nil)) }
-	if to == v.Node {
+	if node, err := m.state().Node(to); err != nil || to == v.Node || node.Reserved() {
 		if err := move(); !isRefusal(err) {
-			return fmt.Errorf("a move to the volume's own node returns %v", err)
+			return fmt.Errorf("a move to a node that cannot take the volume returns %v", err)
 		}
 		return nil
 	}

@@ -221,6 +221,8 @@ func clusterScenarios() map[string]string {
 			fail over @shop/web 3; apply; clone`,
 		"volumes move together": `
 			move two volumes @blog; deploy; roll back; deploy @shop/web; move two volumes @ 7; roll back; apply`,
+		"a build node takes no volume": `
+			label a build node @blog 5; move two volumes; move two volumes; move two volumes`,
 		"services and clones fit on small nodes": `
 			restart @blog; restart @staging; apply with a seed @shop/web; review @blog; clone @shop/web 1;
 			restore a volume and attach it; apply with a seed`,
