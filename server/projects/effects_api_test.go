@@ -199,6 +199,29 @@ func TestProtectionCoversDataAndLeftovers(t *testing.T) {
 	})
 }
 
+func TestARefusedSwitchOfALinkedDatabaseDoesNotPauseAProtectedApp(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h, ctx := servertest.NewHostWithTags(t), t.Context()
+		h.Agent.Programs = &servertest.StubPrograms{Logins: map[cluster.VolumeID]string{}}
+		h.Must(servertest.ErrorOf(h.Client.CreateService(ctx, api.CreateService{Name: "db", Kind: "postgres", Version: "17", Plan: "tiny"}, nil)))
+		h.Apply("services: {web: {image: 'app:1', x-paas: {links: {db: DATABASE_URL}}}}")
+		h.Must(servertest.ErrorOf(h.Client.UpdateProject(ctx, "shop", api.UpdateProject{Protected: new(true)})))
+		dev := h.Invite(api.CreateUser{Name: "dev", Role: cluster.RoleDeveloper})
+		wantRefusal := func(in api.UpgradeService) {
+			t.Helper()
+			progress := &servertest.Progress{}
+			h.WantError(servertest.ErrorOf(dev.UpgradeService(ctx, "db", in, progress.Add)), cluster.KindForbidden, "protected")
+			if text := progress.String(); text != "" {
+				t.Errorf("before the refusal:\n%s", text)
+			}
+		}
+		wantRefusal(api.UpgradeService{Action: api.UpgradeBegin, Version: "18", Offline: true})
+		h.Must(servertest.ErrorOf(dev.UpgradeService(ctx, "db", api.UpgradeService{Action: api.UpgradeBegin, Version: "18"}, nil)))
+		wantRefusal(api.UpgradeService{Action: api.UpgradeSwitch})
+		h.Must(servertest.ErrorOf(h.Client.UpgradeService(ctx, "db", api.UpgradeService{Action: api.UpgradeSwitch}, nil)))
+	})
+}
+
 func TestANewProjectGetsOldVariablesOnlyOnRequest(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
 		h, ctx := servertest.NewHost(t), t.Context()

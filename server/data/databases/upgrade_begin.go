@@ -28,6 +28,14 @@ func (s *Manager) beginUpgrade(
 		return "", err
 	}
 	old, next := app.Name, wish.Name
+	if in.Offline {
+		begin := command.BeginUpgrade{By: s.By(ctx), App: old, New: next, Offline: true}
+		create := command.CreateService{By: begin.By, Name: next, Service: *app.Service, Path: recipe.Path}
+		create.Service.Version = in.Version
+		if err := s.checkMaySwitch(ctx, old, cluster.UpgradeCopying, create, begin); err != nil {
+			return "", err
+		}
+	}
 	if err := s.checkCopyable(ctx, app, in); err != nil {
 		return "", err
 	}

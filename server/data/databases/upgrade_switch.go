@@ -22,6 +22,9 @@ const switchTime = 15 * time.Second
 func (s *Manager) switchUpgrade(ctx context.Context, r *control.Report, serving *cluster.App) (string, error) {
 	refusal := fmt.Sprintf("apps still use %s", serving.Name)
 	from, to := serving.UpgradeRoles()
+	if err := s.checkMaySwitch(ctx, from, cluster.UpgradeFollowing); err != nil {
+		return "", err
+	}
 	busy, err := s.prepareSwitch(ctx, r, serving, refusal)
 	if err != nil {
 		return "", s.explainSwitch(ctx, serving, err, refusal)
@@ -37,6 +40,19 @@ func (s *Manager) switchUpgrade(ctx context.Context, r *control.Report, serving 
 	}
 	return fmt.Sprintf("apps now use %s, after a pause of %.1fs; --switch switches back, and --finish allows schema "+
 		"changes again", to, time.Since(began).Seconds()), nil
+}
+
+// checkMaySwitch refuses a switch that the caller may not make, such as one that moves an app of a protected project.
+// The store would refuse it only after the apps have been paused. After the commands in first, the upgrade is in phase.
+func (s *Manager) checkMaySwitch(ctx context.Context, serving cluster.AppName, phase cluster.UpgradePhase, first ...command.Command) error {
+	by := s.By(ctx)
+	_, _, err := command.Try(s.Store.State(), append(first,
+		command.MoveUpgrade{By: by, App: serving, From: phase, To: cluster.UpgradeSwitching},
+		command.MoveUpgrade{By: by, App: serving, From: cluster.UpgradeSwitching, To: cluster.UpgradeFollowing, Switch: true})...)
+	if cluster.KindOf(err) == cluster.KindForbidden {
+		return err
+	}
+	return nil // the real steps report any other obstacle, with its remedy
 }
 
 // explainSwitch is explainBlocked for a switch, which may also run out of time.
