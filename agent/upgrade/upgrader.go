@@ -143,11 +143,7 @@ func (u *Upgrader) reinstallRunning() error {
 	if u.config.Running == "" || sameFile(u.config.Running, u.installed()) {
 		return nil
 	}
-	program, err := os.ReadFile(u.config.Running)
-	if err == nil {
-		err = atomicfile.Write(u.installed(), program, 0o755)
-	}
-	if err != nil {
+	if err := atomicfile.Copy(u.installed(), u.config.Running, 0o755); err != nil {
 		return fmt.Errorf("keep the running binary: %w", err)
 	}
 	return nil

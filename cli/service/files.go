@@ -15,6 +15,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/internal/atomicfile"
 )
 
 const (
@@ -76,12 +77,12 @@ func (in *installation) binaryStep() step {
 	return step{
 		text: fmt.Sprintf("install paas %s as %s", in.Self.Version, BinaryPath),
 		do: func(context.Context) error {
-			program, err := os.ReadFile(in.Self.Path)
+			err := os.MkdirAll(in.path(path.Dir(BinaryPath)), 0o755)
 			if err == nil && existed {
 				err = errors.Join(in.remove(kept), os.Link(in.path(BinaryPath), in.path(kept)))
 			}
 			if err == nil {
-				err = in.write(BinaryPath, string(program), 0o755)
+				err = atomicfile.Copy(in.path(BinaryPath), in.Self.Path, 0o755)
 			}
 			replaced = err == nil
 			return err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/netip"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -49,6 +50,23 @@ func TestNewHostGetsDockerAndTheService(t *testing.T) {
 	}
 	if m.get(BinaryPath) != "binary 1" || !strings.Contains(m.get(UnitPath), "\nOOMPolicy=continue\n") {
 		t.Errorf("files:\n%s", m.files())
+	}
+}
+
+// The binary is a fifth of the smallest server's memory, which the node needs while it starts.
+func TestInstallDoesNotHoldTheBinaryInMemory(t *testing.T) {
+	const binaryBytes = 32 << 20
+	m := newMachine(t)
+	m.must(os.Truncate(m.Self.Path, binaryBytes))
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	m.install(withDomain)
+	runtime.ReadMemStats(&after)
+	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > binaryBytes/4 {
+		t.Errorf("the installation allocated %d bytes", allocated)
+	}
+	if got := len(m.get(BinaryPath)); got != binaryBytes {
+		t.Errorf("the installed binary has %d bytes", got)
 	}
 }
 

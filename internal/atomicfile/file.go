@@ -1,9 +1,11 @@
 package atomicfile
 
 import (
+	"bytes"
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -71,18 +73,30 @@ func (f *File) Discard() {
 }
 
 // Write replaces the file at path, whose directory must exist. The umask does not apply to mode.
-func Write(path string, data []byte, mode fs.FileMode) error { return host.write(path, data, mode) }
+func Write(path string, data []byte, mode fs.FileMode) error {
+	return host.write(path, bytes.NewReader(data), mode)
+}
+
+// Copy is like Write, with the content of the file at source, which it does not hold in memory.
+func Copy(path, source string, mode fs.FileMode) error {
+	f, err := os.Open(source)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return host.write(path, f, mode)
+}
 
 // WriteIn is like Write, for a path that must not escape root.
 func WriteIn(root *os.Root, path string, data []byte, mode fs.FileMode) error {
-	return fileSystem{root.OpenFile, root.Rename, root.Remove}.write(path, data, mode)
+	return fileSystem{root.OpenFile, root.Rename, root.Remove}.write(path, bytes.NewReader(data), mode)
 }
 
-func (in fileSystem) write(path string, data []byte, mode fs.FileMode) error {
+func (in fileSystem) write(path string, content io.Reader, mode fs.FileMode) error {
 	f, err := in.create(filepath.Dir(path))
 	if err == nil {
 		defer f.Discard()
-		_, err = f.Write(data)
+		_, err = io.Copy(f.File, content)
 		if err = errors.Join(err, f.Chmod(mode)); err == nil {
 			err = f.Commit(path)
 		}
