@@ -33,10 +33,6 @@ func outdatedApps(t *testing.T) map[string]outdated {
 		"composer": {app{image: "composer:2", prepare: "composer update --no-install --no-audit",
 			files: map[string]string{"composer.json": composerWith("me/old", "index.php", ""), "index.php": ""}},
 			"composer.json", `"me/old"`, "\n\"me/new\"", "2", "me/new", "composer update"},
-		"cargo": {app{image: "rust:1-trixie", prepare: "cargo generate-lockfile",
-			files: map[string]string{"Cargo.toml": cargo + "[dependencies]\n#", "src/main.rs": "fn main() {}",
-				"words/Cargo.toml": strings.Replace(cargo, "hello", "words", 1), "words/src/lib.rs": ""}}, "Cargo.toml", "#",
-			`words = { path = "words" }`, "6", "words", "cargo update"},
 	}
 }
 
@@ -53,5 +49,20 @@ func TestDockerOutdatedLocksNameFileLineAndFix(t *testing.T) {
 				t.Errorf("got %#v, want line %s, %s and %s", err, c.line, c.name, c.fix)
 			}
 		})
+	}
+}
+
+func TestDockerOutdatedCargoLockIsUpdatedWithAWarning(t *testing.T) {
+	b, _ := newBuilder(t)
+	a := app{image: "rust:1-trixie", prepare: "cargo generate-lockfile", files: map[string]string{
+		"Cargo.toml": cargo, "src/main.rs": "fn main() { words::greet() }",
+		"words/Cargo.toml": strings.Replace(cargo, "hello", "words", 1), "words/src/lib.rs": "pub fn greet() {}"}}
+	dir := a.tree(t)
+	fixture.WriteFile(t, filepath.Join(dir, "Cargo.toml"), cargo+"[dependencies]\nwords = { path = \"words\" }\n")
+	var log fixture.Log
+	_, err := b.Build(t.Context(), builder.Request{App: "shop", Dir: dir, Config: a.redacted(), Log: &log})
+	const warning = "Cargo.lock does not match Cargo.toml, so versions may differ between builds: run cargo update --workspace"
+	if err != nil || !strings.Contains(log.String(), warning) {
+		t.Errorf("got %v, want an image and the warning %q:\n%s", err, warning, &log)
 	}
 }
