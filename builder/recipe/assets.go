@@ -57,8 +57,10 @@ func (a *assets) node(d *dockerfile) {
 	d.node = nil
 	d.line("COPY --from=%s /usr/local/bin/node /usr/local/bin/", a.image)
 	d.line("COPY --from=%s /usr/local/lib/node_modules /usr/local/lib/node_modules", a.image)
+	// Node 25 and later need libatomic, which images without a C compiler lack.
 	d.run(housekeeping("Adding npm",
-		"ln -s ../lib/node_modules/npm/bin/npm-cli.js /usr/local/bin/npm && ln -s ../lib/node_modules/npm/bin/npx-cli.js /usr/local/bin/npx"))
+		`ln -s ../lib/node_modules/npm/bin/npm-cli.js /usr/local/bin/npm && ln -s ../lib/node_modules/npm/bin/npx-cli.js /usr/local/bin/npx \
+    && if ! node --version >/dev/null 2>&1; then `+packagesStep([]string{"libatomic1"})+`; fi`))
 	if a.tool.setup != "" {
 		d.run(toolInstallation(a.tool.setup))
 	}
