@@ -48,8 +48,7 @@ func NewVerifier(
 
 // Confirm returns KindUnavailable for an upstream that is not at the address in its route. It asks Docker once per
 // replica and address, and again if the replica has exited since: Docker reuses the address immediately, and the next
-// table may take seconds on a slow disk. If Docker is down, the upstream is accepted, because containers can serve
-// without it.
+// table may take seconds on a slow disk.
 func (o *Verifier) Confirm(ctx context.Context, u cluster.Upstream) error {
 	o.mu.Lock()
 	known := o.seen[u.Allocation]
@@ -63,13 +62,10 @@ func (o *Verifier) Confirm(ctx context.Context, u cluster.Upstream) error {
 		return nil
 	}
 	c, err := o.find(ctx, u.Allocation, last.Observation.ContainerID)
-	if errors.Is(err, engine.ErrNoContainer) {
-		return notThere(u)
+	if err != nil && ctx.Err() != nil {
+		return ctx.Err()
 	}
-	if err != nil {
-		return ctx.Err() // nil unless the caller has stopped waiting
-	}
-	if now.ip == "" || !c.Running || c.Allocation != u.Allocation || c.IP != now.ip {
+	if err != nil || now.ip == "" || !c.Running || c.Allocation != u.Allocation || c.IP != now.ip {
 		return notThere(u)
 	}
 	o.mu.Lock()
@@ -78,19 +74,23 @@ func (o *Verifier) Confirm(ctx context.Context, u cluster.Upstream) error {
 	return nil
 }
 
-// find inspects the container of an allocation. If Docker hangs, a container that the kernel shows as running does not
-// wait for it.
+// find inspects the container of an allocation. Containers can serve without Docker, so the kernel is asked if that is
+// down or hangs.
 func (o *Verifier) find(ctx context.Context, id cluster.AllocationID, container string) (engine.Container, error) {
 	brief, cancel := context.WithTimeout(ctx, inspectTimeout)
 	defer cancel()
 	c, err := o.inspect(brief, container)
-	if err == nil || brief.Err() == nil {
+	if err == nil || errors.Is(err, engine.ErrNoContainer) || ctx.Err() != nil {
 		return c, err
 	}
+	timedOut := brief.Err() != nil
 	if ip, ok := o.addressOf(container); ok {
 		return engine.Container{ID: container, Allocation: id, Running: true, IP: ip.String()}, nil
 	}
-	return o.inspect(ctx, container)
+	if timedOut {
+		return o.inspect(ctx, container)
+	}
+	return c, err
 }
 
 // ConfirmRemote is Confirm for a request from another host, whose address is not trusted: it must be the one that this

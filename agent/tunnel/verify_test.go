@@ -20,6 +20,7 @@ func TestOnlyConfirmedReplicasAreDialed(t *testing.T) {
 		board   string
 		engine  engine.Container
 		err     error
+		kernel  string // the address of a process of the container, if it has one
 		refused bool
 	}{
 		"there": {board: "c1", engine: there},
@@ -28,14 +29,22 @@ func TestOnlyConfirmedReplicasAreDialed(t *testing.T) {
 			engine: engine.Container{ID: "c1", Allocation: "a-1", Running: true, IP: "172.18.0.3"}, refused: true},
 		"another's": {board: "c1",
 			engine: engine.Container{ID: "c1", Allocation: "a-2", Running: true, IP: "172.18.0.2"}, refused: true},
-		"removed":                {board: "c1", err: engine.ErrNoContainer, refused: true},
-		"never had a container":  {refused: true},
-		"engine does not answer": {board: "c1", err: errors.New("no answer")},
+		"removed":                       {board: "c1", err: engine.ErrNoContainer, refused: true},
+		"never had a container":         {refused: true},
+		"engine is down":                {board: "c1", err: engine.ErrDown, kernel: "172.18.0.2"},
+		"engine is down after a reboot": {board: "c1", err: engine.ErrDown, refused: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			asked := 0
 			b := observations{"a-1": {ID: "a-1", Observation: cluster.Observation{ContainerID: c.board, Address: up.Address}}}
 			o := NewVerifier(b.get, func(context.Context, string) (engine.Container, error) { asked++; return c.engine, c.err })
+			o.addressOf = func(string) (netip.Addr, bool) {
+				ip, err := netip.ParseAddr(c.kernel)
+				return ip, err == nil
+			}
+			if _, found := o.Locate(t.Context(), "a-1"); c.err != nil && found == c.refused {
+				t.Errorf("Locate: got %t", found)
+			}
 			for range 3 {
 				if err := o.Confirm(t.Context(), up); (err != nil) != c.refused ||
 					err != nil && cluster.KindOf(err) != cluster.KindUnavailable {
@@ -159,6 +168,7 @@ func TestRoutersMayChooseThePortButNotTheAddress(t *testing.T) {
 	o := NewVerifier(b.get, func(context.Context, string) (engine.Container, error) {
 		return engine.Container{}, errors.New("no response")
 	})
+	o.addressOf = func(string) (netip.Addr, bool) { return netip.MustParseAddr("172.18.0.2"), true }
 	for address, want := range map[string]bool{"172.18.0.2:8080": true, "172.18.0.2:9000": true, "172.18.0.3:8080": false, "": false} {
 		if err := o.ConfirmRemote(t.Context(), cluster.Upstream{Allocation: "a-1", Address: address}); (err == nil) != want {
 			t.Errorf("%q: %v", address, err)
