@@ -66,7 +66,8 @@ func (m *Manager) propose(ctx context.Context, c command.Command) bool {
 }
 
 // runTask runs the remaining steps and records the result, unless the term ends first. Until reconnectBy, it first waits
-// for the nodes, whose replicas a step would otherwise report as not running. A new deployment leaves that to its build.
+// for the nodes, whose replicas a step would otherwise report as not running. A new release needs no wait, because
+// its build and its rollout have their own.
 func (m *Manager) runTask(ctx context.Context, s *step, reconnectBy time.Time) {
 	id, output := s.task.ID, m.outputOf(s.task.ID)
 	end := command.AdvanceTask{ID: id, Step: s.task.Step, End: cluster.TaskSucceeded}
