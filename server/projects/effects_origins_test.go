@@ -91,3 +91,17 @@ func TestALinksVariableCountsAfterARollbackHasRestoredIt(t *testing.T) {
 		}
 	})
 }
+
+func TestALinkLeavesWithTheFileAfterItsVariableWasPointedElsewhere(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		const file = "networks: {a: , b: }\nservices:\n  api: {image: app, networks: [a]}\n  web: {image: app, networks: [b]"
+		h.Apply(file + ", x-paas: {links: {api: API_URL}}}")
+		h.Configure("shop-web", "API_URL=https://api.example.com")
+		h.Apply(file + "}")
+		h.WantConfig("shop-web", "API_URL=https://api.example.com")
+		if links := h.Server.Store.State().LookupApp("shop-web").Links; len(links) > 0 {
+			t.Errorf("the links are %+v", links)
+		}
+	})
+}

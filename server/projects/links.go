@@ -154,28 +154,40 @@ func reaches(from, to *service) bool {
 		slices.ContainsFunc(from.Networks, func(n string) bool { return slices.Contains(to.Networks, n) }))
 }
 
+// separates reports whether the file has the app to as a service that s may not connect to.
+func (p *pass) separates(s *service, to *cluster.App) bool {
+	other := p.service(to.Project.Service)
+	return other != nil && !other.refused && !reaches(s, other)
+}
+
 // finishLinks returns the variables of the service's links, and the links that have left the file. Those to services
-// of the project only lose their variable, because connect decides about them. A variable that was set by command stays
-// with its link, unless the file gives it another value.
-func (p *pass) finishLinks(s *service, stated []link) (variables map[cluster.AppName]string, unlinks []cluster.AppName) {
+// that it still reaches only lose their variable. A variable that was set by command stays with its link while it leads there.
+func (p *pass) finishLinks(s *service, stated []link) (variables map[cluster.AppName]string, unlinks []cluster.AppName, err error) {
 	app := p.app(s)
+	refs, err := datarefs.NewResolver(p.Plane, p.st, app)
+	if err != nil {
+		return nil, nil, err
+	}
+	actual, err := refs.Links()
+	if err != nil {
+		return nil, nil, err
+	}
 	variables = map[cluster.AppName]string{}
-	for _, l := range app.Links {
+	for n, l := range app.Links {
 		i := slices.IndexFunc(stated, func(o link) bool { return o.to.Name == l.To })
 		_, overridden := s.Env[l.Variable]
 		overridden = overridden || l.Variable != "" && slices.ContainsFunc(stated, func(o link) bool { return o.variable == l.Variable })
-		value, isSet := app.Config[l.Variable]
-		removed := !isSet || value.Shared != 0
+		removed := actual[n].Variable != l.Variable || app.Config[l.Variable].Shared != 0
 		to, _ := p.st.App(l.To)
 		switch owned := slices.Contains(app.Project.Owned.Links, l.Host); {
 		case i >= 0 && stated[i].variable != "":
 			variables[l.To] = stated[i].variable
-		case i < 0 && owned && to != nil && !app.SameProject(to):
+		case i < 0 && owned && to != nil && (!app.SameProject(to) || removed && len(l.Databases) == 0 && p.separates(s, to)):
 			unlinks = append(unlinks, l.To)
 			s.record(remove, "link", "%s", l.To)
 		case overridden, removed && (owned || i >= 0):
 			variables[l.To] = ""
 		}
 	}
-	return variables, unlinks
+	return variables, unlinks, nil
 }

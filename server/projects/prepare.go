@@ -191,7 +191,9 @@ func (p *pass) finish(s *service) error {
 		return at("x-paas.links", err)
 	}
 	c := command.JoinProject{By: p.by, App: s.plan.App, Member: p.member(s)}
-	c.Variables, c.Unlinks = p.finishLinks(s, links)
+	if c.Variables, c.Unlinks, err = p.finishLinks(s, links); err != nil {
+		return err
+	}
 	c.Member.Owned = p.owned(s, links)
 	return p.do(c)
 }
