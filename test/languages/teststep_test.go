@@ -28,6 +28,7 @@ func testedApps(t *testing.T) map[string]tested {
 	return map[string]tested{
 		"node": {app{image: node, prepare: lockNpm, online: true, want: "172800000 test undefined",
 			config: map[string]string{"SECRET": "of the app"}, files: map[string]string{
+				"a.js": "",
 				"package.json": `{"scripts": {"start": "node a.js", "build": "echo $SECRET >built",
 					"test": "node -p \"require('ms')('2d') + ' ' + process.env.NODE_ENV + ' ' + (fs.readFileSync('built', 'utf8').trim() || undefined)\""},
 					"devDependencies": {"ms": "2.1.3"}}`}}, "npm test"},
