@@ -199,7 +199,7 @@ func engineFor(ctx context.Context, in *command.Invocation, dir string) error {
 	return err
 }
 
-// isUnavailable reports whether Docker is stopped, or does not respond. Unlike a wrong setup, that can end by itself.
+// isUnavailable reports whether Docker is stopped or does not respond. Unlike a misconfiguration, that may be temporary.
 func (f *engineFacts) isUnavailable() bool {
 	if f.Dial != nil {
 		return !errors.Is(f.Dial, os.ErrPermission)
