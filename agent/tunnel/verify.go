@@ -46,7 +46,7 @@ func NewVerifier(
 	return &Verifier{inspect: inspect, addressOf: engine.AddressOf, observed: observed, seen: map[cluster.AllocationID]place{}}
 }
 
-// Confirm returns KindUnavailable for an upstream that is not at the address in its route. It asks Docker once per
+// Confirm returns KindUnavailable unless it finds an upstream at the address in its route. It asks Docker once per
 // replica and address, and again if the replica has exited since: Docker reuses the address immediately, and the next
 // table may take seconds on a slow disk.
 func (o *Verifier) Confirm(ctx context.Context, u cluster.Upstream) error {
@@ -64,6 +64,10 @@ func (o *Verifier) Confirm(ctx context.Context, u cluster.Upstream) error {
 	c, err := o.find(ctx, u.Allocation, last.Observation.ContainerID)
 	if err != nil && ctx.Err() != nil {
 		return ctx.Err()
+	}
+	if err != nil && !errors.Is(err, engine.ErrNoContainer) {
+		return cluster.Errorf(cluster.KindUnavailable, "replica", "cannot confirm that replica %s is at %s", u.Instance, u.Address).
+			Because("Docker does not respond, and /proc shows no process of its container: %v", err)
 	}
 	if err != nil || now.ip == "" || !c.Running || c.Allocation != u.Allocation || c.IP != now.ip {
 		return notThere(u)

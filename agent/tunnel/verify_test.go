@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -60,6 +61,22 @@ func TestOnlyConfirmedReplicasAreDialed(t *testing.T) {
 				t.Error("confirmed at an address where it is not")
 			}
 		})
+	}
+}
+
+// A container that /proc does not show may still run: the mount option hidepid hides the processes of other users.
+func TestARefusalClaimsOnlyWhatWasObserved(t *testing.T) {
+	up := cluster.Upstream{Allocation: "a-1", Instance: "web.1", Address: "172.18.0.2:8080"}
+	b := observations{"a-1": {Observation: cluster.Observation{ContainerID: "c1", Address: up.Address}}}
+	for failure, want := range map[error]string{
+		engine.ErrNoContainer: "no longer running",
+		engine.ErrDown:        "cannot confirm that replica web.1 is at 172.18.0.2:8080",
+	} {
+		o := NewVerifier(b.get, func(context.Context, string) (engine.Container, error) { return engine.Container{}, failure })
+		o.addressOf = func(string) (netip.Addr, bool) { return netip.Addr{}, false }
+		if err := o.Confirm(t.Context(), up); cluster.KindOf(err) != cluster.KindUnavailable || !strings.Contains(err.Error(), want) {
+			t.Errorf("after %q: got %v, want %q", failure, err, want)
+		}
 	}
 }
 
