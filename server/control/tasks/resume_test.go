@@ -192,3 +192,29 @@ func TestANewTaskWaitsForTheNodesThatHaveNotFoundTheLeaderYet(t *testing.T) {
 		h.Must(<-result)
 	})
 }
+
+func TestATaskDoesNotWaitForANodeThatIsDeclaredDown(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		h.Agent.Programs = &servertest.StubPrograms{Logins: map[cluster.VolumeID]string{}}
+		other := h.Adopt("node-2")
+		servertest.PassTime(5 * time.Second)
+		other.StopAgent()
+		h.Must(h.StepDown())
+		elected := time.Now()
+		id := h.StartTask(h.Client, api.TaskStep{Database: &api.CreateService{Name: "db", Kind: "postgres", Plan: "tiny"}})
+		h.Await("node-2 is down", func() bool {
+			for n := range h.Server.Store.State().Nodes() {
+				if n.State == cluster.NodeDown {
+					return true
+				}
+			}
+			return false
+		})
+		down := time.Since(elected)
+		h.WantTask(id, cluster.TaskSucceeded)
+		if ended := time.Since(elected); ended >= 15*time.Second {
+			t.Errorf("the node was down after %v, but the task ended after %v", down, ended)
+		}
+	})
+}
