@@ -166,8 +166,7 @@ func openNetfilter(options ...nftables.ConnOption) (*nftables.Conn, error) {
 		const size = 8 << 20 // a limit, not an allocation
 		_ = c.SetReadBuffer(size)
 		_ = c.SetWriteBuffer(size)
-		// Flush waits for a reply to each message, but the kernel sends only one if it rejects the whole batch.
-		return c.SetDeadline(time.Now().Add(firewallPoll))
+		return nil
 	}))...)
 }
 

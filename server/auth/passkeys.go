@@ -26,6 +26,9 @@ const passkeyWait = 5 * time.Minute
 
 const ticketLogin, ticketPasskey = "passkey-login", "new-passkey"
 
+// responsePolicy accepts the authenticators that do not sort the keys of their CBOR maps.
+var responsePolicy = fido.ResponsePolicy{AllowNonCanonicalKeyOrder: true}
+
 // challenge is the content of a ticket that carries a WebAuthn challenge and the browser's origin.
 type challenge struct {
 	Origin  string               `json:"origin"`
@@ -59,7 +62,7 @@ func relyingParty(origin string) (*webauthn.WebAuthn, string, error) {
 			WithHint("open the dashboard at https://" + u.Host)
 	}
 	party, err := webauthn.New(&webauthn.Config{RPID: host, RPDisplayName: "paas", RPOrigins: []string{origin},
-		AttestationPreference: fido.PreferNoAttestation,
+		AttestationPreference: fido.PreferNoAttestation, Response: responsePolicy,
 		AuthenticatorSelection: fido.AuthenticatorSelection{ResidentKey: fido.ResidentKeyRequirementRequired,
 			RequireResidentKey: fido.ResidentKeyRequired(),
 			UserVerification:   fido.VerificationRequired}})
@@ -149,7 +152,7 @@ func (s *userService) UsePasskey(ctx context.Context, in api.UsePasskey) (*api.N
 	wrong := cluster.Errorf(cluster.KindUnauthenticated, api.CodeWrongPasskey, "sign-in failed").
 		Because("this passkey is not registered").
 		WithHint("sign in with your password, and add the passkey on your account page")
-	answer, err := fido.ParseCredentialRequestResponseBytes([]byte(in.Credential.Reveal()))
+	answer, err := fido.ParseCredentialRequestResponseBytes([]byte(in.Credential.Reveal()), fido.WithResponsePolicy(responsePolicy))
 	if err != nil {
 		return nil, wrong.Wrap(err)
 	}
@@ -224,7 +227,7 @@ func (s *userService) AddPasskey(ctx context.Context, in api.AddPasskey) error {
 	}
 	refused := cluster.Invalid("passkey", "the passkey was not added").
 		Because("the browser's response does not match the challenge").WithHint("try again")
-	answer, err := fido.ParseCredentialCreationResponseBytes([]byte(in.Credential.Reveal()))
+	answer, err := fido.ParseCredentialCreationResponseBytes([]byte(in.Credential.Reveal()), fido.WithResponsePolicy(responsePolicy))
 	if err != nil {
 		return refused.Wrap(err)
 	}
