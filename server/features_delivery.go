@@ -56,7 +56,7 @@ func (s *Server) assembleDelivery(
 		Perform: s.tasks.Perform, Open: c.Overrides.Registries})
 	parts = append(parts, images.Part(), github.Part(), remotes.Part(), reviewer.Part(), ssh.Part(), s.auth.CredentialPart(ssh), library.Part())
 	return parts, pipeline.Config{Checkout: remotes.Checkout(s.git.Checkout), Describe: s.git.Describe,
-		Histories: []pipeline.History{s.git, remotes}}, nil
+		Histories: []pipeline.History{s.git, remotes}, HistoryTimeout: c.Overrides.HistoryTimeout}, nil
 }
 
 // openSSHPort returns nil if SSH is off.

@@ -35,6 +35,8 @@ type Overrides struct {
 	Prober issuance.Prober
 	// RaftTimeout replaces Raft's timeouts and its lease.
 	RaftTimeout time.Duration
+	// HistoryTimeout is that of pipeline.Config.
+	HistoryTimeout time.Duration
 	// Proposing is that of store.Config.
 	Proposing func(*store.Store, command.Command) error
 	// Images replaces builder.New.

@@ -52,6 +52,8 @@ type Host struct {
 	SSH      string // from the next start on
 	// RaftTimeout counts from the next start on; 0 is the product's.
 	RaftTimeout time.Duration
+	// HistoryTimeout counts from the next start on; 0 is LongEnough, because git runs in real time.
+	HistoryTimeout time.Duration
 	// Proposing is that of store.Config, from the next start on.
 	Proposing func(*store.Store, command.Command) error
 
@@ -128,7 +130,7 @@ func (h *Host) config() server.Config {
 	return InMemory(server.Config{Dir: h.Dir, Listen: h.Listen, SSH: h.SSH, Name: h.Name, Zone: "a", Version: "test",
 		PublicHTTPS: 8443, ACME: h.ACME, Domain: h.Domain, Logger: slog.New(slog.NewTextHandler(h.Log, nil)),
 		Overrides: server.Overrides{Prober: h.Prober, Catalogs: h.Catalogs, Registries: h.Registry.open, Images: h.Images.Open,
-			Proposing: h.Proposing, RaftTimeout: h.RaftTimeout}})
+			Proposing: h.Proposing, RaftTimeout: h.RaftTimeout, HistoryTimeout: cmp.Or(h.HistoryTimeout, LongEnough)}})
 }
 
 // Start runs a server on the directory, with the agent's replicas as they are.

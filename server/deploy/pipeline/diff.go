@@ -110,7 +110,8 @@ func whyNoCommit(r *cluster.Release) string {
 
 // readHistory returns the first complete comparison, or else one with the first reason why there is none.
 func (s *service) readHistory(ctx context.Context, st *cluster.State, was, now *cluster.Release) *api.CommitDiff {
-	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
+	timeout := cmp.Or(s.config.HistoryTimeout, historyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	units, hidden := repositoriesOf(rest.ActorFrom(ctx), st, was, now)
 	reason := ""
@@ -119,7 +120,7 @@ func (s *service) readHistory(ctx context.Context, st *cluster.State, was, now *
 			d, err := history.CompareCommits(ctx, u, was.Commit, now.Commit)
 			switch {
 			case err != nil && ctx.Err() != nil:
-				return &api.CommitDiff{Incomplete: fmt.Sprintf("the repository did not respond within %s", historyTimeout)}
+				return &api.CommitDiff{Incomplete: fmt.Sprintf("the repository did not respond within %s", timeout)}
 			case err != nil:
 				s.Log.Warn("commits were not compared", "app", now.App, "err", err)
 				reason = "the repository cannot be read at the moment"

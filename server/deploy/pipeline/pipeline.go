@@ -46,6 +46,8 @@ type Config struct {
 	Describe func(ctx context.Context, app *cluster.App, commit string) *cluster.CommitInfo
 	// Histories are tried in order.
 	Histories []History
+	// HistoryTimeout limits the time for all Histories together. It is 0, for the default, except in tests.
+	HistoryTimeout time.Duration
 	// Actor returns the holder of a token with its rights in a state.
 	Actor func(*cluster.State, *cluster.Token) rest.Actor
 }

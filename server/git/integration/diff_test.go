@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -125,6 +126,17 @@ func TestADiffFetchesTheHistoryOfASource(t *testing.T) {
 	if d.Added.Total() != more || d.Incomplete != "" {
 		t.Errorf("got %+v", d)
 	}
+}
+
+func TestADiffDoesNotWaitForASlowRepository(t *testing.T) {
+	t.Parallel()
+	h := servertest.NewHost(t)
+	h.HistoryTimeout = time.Nanosecond
+	h.Restart()
+	f := followSource(h)
+	second := f.push(forgetest.Files{"a": "1"})
+	f.awaitCommit(second, cluster.CommitDeployed)
+	wantCommits(t, diffOf(t, f.Client, "shop", 1, 0).Commits, []string{second}, nil, "did not respond within")
 }
 
 func TestADiffNamesVariablesWithoutTheirValues(t *testing.T) {
