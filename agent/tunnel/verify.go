@@ -67,7 +67,7 @@ func (o *Verifier) Confirm(ctx context.Context, u cluster.Upstream) error {
 	}
 	if err != nil && !errors.Is(err, engine.ErrNoContainer) {
 		return cluster.Errorf(cluster.KindUnavailable, "replica", "cannot confirm that replica %s is at %s", u.Instance, u.Address).
-			Because("Docker does not respond, and /proc shows no process of its container: %v", err)
+			Because("its address was not found in /proc, and inspecting its container failed: %v", err)
 	}
 	if err != nil || now.ip == "" || !c.Running || c.Allocation != u.Allocation || c.IP != now.ip {
 		return notThere(u)
