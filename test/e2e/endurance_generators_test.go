@@ -31,7 +31,8 @@ type enduringApp struct {
 }
 
 // TestEndurance runs a server with five apps, Postgres and steady traffic for PAAS_FAULT_MINUTES, by default 120.
-// No request may fail, and the server's use of resources must level off. The test needs Docker and the CPU for itself.
+// No request may fail, and the server's use of resources must level off. The test needs Docker and the CPU for itself,
+// and a disk that stays less than 80% full.
 func TestEndurance(t *testing.T) {
 	minutes, err := strconv.Atoi(cmp.Or(os.Getenv("PAAS_FAULT_MINUTES"), "120"))
 	if err != nil {
@@ -54,6 +55,7 @@ func TestEndurance(t *testing.T) {
 			h.deployAgain(app)
 			memory = append(memory, h.memoryUntil(tick.C)...)
 		}
+		h.callOverLink()
 		slices.Sort(memory)
 		use := h.resourceUse()
 		use["memory KiB"] = memory[len(memory)/2] // a single reading depends on the time since the last garbage collection
@@ -75,6 +77,7 @@ func (h *host) createEnduringApps() (apps []enduringApp) {
 		a := h.createPushApp(name, name+"-shop")
 		apps = append(apps, enduringApp{name + "-shop", a.dir, a.changeHomePage})
 	}
+	h.must(h.home, "links", "add", "django-shop", "go-shop")
 	dir := h.repo("visits")
 	h.must(dir, "apps", "create", "visits")
 	h.must(dir, "databases", "create", "postgres", "db", "--version", "17")
@@ -93,6 +96,13 @@ func (h *host) deployAgain(app enduringApp) {
 		h.must(app.dir, "config", "set", "NONCE="+identity.NewID())
 	}
 	h.serves("https://"+app.name+".localhost/", text)
+}
+
+// callOverLink sends a request from one app to another. That starts the carrier, which would otherwise appear at a random
+// time, with the first connection to the database that is opened while a container starts.
+func (h *host) callOverLink() {
+	const script = "import os, urllib.request; print('status', urllib.request.urlopen(os.environ['GO_SHOP_URL']).status)"
+	h.prints("status 200", "exec", "-a", "django-shop", "web", "--", "python", "-c", script)
 }
 
 // isKeptForDays reports whether a resource grows until a retention period of days, a quota or the disk's size limits it, or

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cluster"
 	"paas/internal/testutil/fixture"
 	"paas/internal/testutil/heldport"
 )
@@ -89,6 +90,11 @@ func (h profiledHost) resourceUse() resourceUse {
 	}
 	var disk api.DiskUsage
 	h.into(&disk, h.home, "nodes", "disk")
+	for _, space := range disk.Space {
+		if space.Level != cluster.SpaceAmple {
+			h.t.Fatalf("%s is %s, so paas deletes images early, and their growth afterwards would look like a leak", space.Path, space)
+		}
+	}
 	for _, u := range disk.Uses {
 		use[u.Kind+" KiB"] = u.Bytes >> 10
 		use["whole disk use KiB"] += u.Bytes >> 10
