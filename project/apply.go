@@ -138,7 +138,7 @@ func (a *applier) release(ctx context.Context, s api.ProjectService) error {
 		return nil
 	}
 	request := api.ApplyService{Project: a.file.Project.Name, Service: s, Skipped: a.file.Project.Skipped,
-		Pull: a.file.Project.Pull, MoveData: a.file.Project.MoveData, IfRelease: plans[i].Latest}
+		Pull: a.file.Project.Pull, MoveData: a.file.Project.MoveData, IfRelease: plans[i].Latest, Separated: plans[i].Separated}
 	if request.MoveData {
 		request.Shown = a.plan.Shown()
 	}

@@ -54,6 +54,7 @@ func (m *Manager) applyService(ctx context.Context, r *control.Report, name clus
 		return nil, err
 	}
 	s := p.services[0]
+	s.plan.Separated = in.Separated
 	app := p.st.Members(in.Project)[s.Name]
 	if app == nil || app.Name != name || app.Service != nil || s.Database != nil {
 		return nil, cluster.Conflict("plan_stale", "app %s is not service %s of project %s", name, s.Name, in.Project).

@@ -129,6 +129,8 @@ func (p *pass) connect(s *service, stated []link) (links, unlinks []cluster.AppN
 		case exists && l.Variable == "" && len(app.VariablesOf(l)) == 0:
 			unlinks = append(unlinks, other.plan.App)
 			s.record(remove, "link", "%s", other.Name)
+		case exists: // finishLinks decides after the release, in a pass that may not know the other services
+			s.plan.Separated = append(s.plan.Separated, other.plan.App)
 		}
 	}
 	for _, name := range s.DependsOn {
@@ -154,12 +156,6 @@ func reaches(from, to *service) bool {
 		slices.ContainsFunc(from.Networks, func(n string) bool { return slices.Contains(to.Networks, n) }))
 }
 
-// separates reports whether the file has the app to as a service that s may not connect to.
-func (p *pass) separates(s *service, to *cluster.App) bool {
-	other := p.service(to.Project.Service)
-	return other != nil && !other.refused && !reaches(s, other)
-}
-
 // finishLinks returns the variables of the service's links, and the links that have left the file. Those to services
 // that it still reaches only lose their variable. A variable that was set by command stays with its link while it leads there.
 func (p *pass) finishLinks(s *service, stated []link) (variables map[cluster.AppName]string, unlinks []cluster.AppName, err error) {
@@ -182,7 +178,7 @@ func (p *pass) finishLinks(s *service, stated []link) (variables map[cluster.App
 		switch owned := slices.Contains(app.Project.Owned.Links, l.Host); {
 		case i >= 0 && stated[i].variable != "":
 			variables[l.To] = stated[i].variable
-		case i < 0 && owned && to != nil && (!app.SameProject(to) || removed && len(l.Databases) == 0 && p.separates(s, to)):
+		case i < 0 && owned && to != nil && (!app.SameProject(to) || (removed || overridden) && len(l.Databases) == 0 && slices.Contains(s.plan.Separated, l.To)):
 			unlinks = append(unlinks, l.To)
 			s.record(remove, "link", "%s", l.To)
 		case overridden, removed && (owned || i >= 0):

@@ -1,6 +1,7 @@
 package datarefs
 
 import (
+	"net/url"
 	"slices"
 	"strings"
 
@@ -212,8 +213,9 @@ func (r *Resolver) leadsTo(v Value, l cluster.Link) bool {
 	if v.has(l.Host, cluster.PartHost) {
 		return true
 	}
-	to, host := r.st.LookupApp(l.To), hostOf(v)
-	return to != nil && r.app.SameProject(to) && slices.Contains(to.Project.Aliases, string(host)) ||
+	isHost := func(alias string) bool { return cluster.Hostname(alias) == hostOf(v) || alias == hostAfterLogin(v) }
+	to := r.st.LookupApp(l.To)
+	return to != nil && r.app.SameProject(to) && slices.ContainsFunc(to.Project.Aliases, isHost) ||
 		slices.ContainsFunc(wordRE().FindAllStringSubmatch(v.Text().Reveal(), -1), func(m []string) bool { return m[1] == string(l.Host) })
 }
 
@@ -221,6 +223,15 @@ func (r *Resolver) leadsTo(v Value, l cluster.Link) bool {
 func hostOf(v Value) cluster.Hostname {
 	host, _, _ := strings.Cut(wordRE().FindString(endpoint(v)), ":")
 	return cluster.Hostname(host)
+}
+
+// hostAfterLogin returns the host of a URL with a login, or else "".
+func hostAfterLogin(v Value) string {
+	u, err := url.Parse(v.Text().Reveal())
+	if err != nil || u.User == nil {
+		return ""
+	}
+	return u.Hostname()
 }
 
 // endpoint returns a URL without its scheme and its options, which users edit.
