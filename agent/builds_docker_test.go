@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/docker/docker/api/types/network"
 	"github.com/google/nftables"
 
 	"paas/internal/testutil/await"
@@ -32,5 +33,10 @@ func TestDockerFirewallHoldsForBuildsWhereNoAppsRun(t *testing.T) {
 		return err == nil && slices.ContainsFunc(all, func(c *nftables.Chain) bool {
 			return c.Table.Name == "paas_"+string(h.cluster[:8]) && c.Name == "builds_to_host"
 		})
+	})
+	// Docker would finish an interrupted request for the network after the purge, and leave it behind.
+	await.True(t, "the cluster's network", func() bool {
+		_, err := h.client.NetworkInspect(t.Context(), "paas-"+string(h.cluster[:8]), network.InspectOptions{})
+		return err == nil
 	})
 }
