@@ -134,6 +134,9 @@ func (f *fleet) report() {
 			}
 		}
 	}
+	if pressure, err := os.ReadFile("/proc/pressure/cpu"); err == nil && f.t.Failed() {
+		f.t.Logf("percentage of time in which tasks on this machine waited for a CPU:\n%s", pressure)
+	}
 }
 
 func (f *fleet) servers() (list []*member) {

@@ -52,8 +52,14 @@ const (
 	penPatience = 200 * time.Millisecond
 )
 
-// newLedger makes the app and starts to write.
+// newLedger creates the app and starts to write, often enough to time an election.
 func (f *fleet) newLedger(app string) *ledger {
+	f.t.Helper()
+	return f.newPacedLedger(app, penPause)
+}
+
+// newPacedLedger creates the app and starts to write through each server at the given interval.
+func (f *fleet) newPacedLedger(app string, interval time.Duration) *ledger {
 	f.t.Helper()
 	f.must(f.home, "apps", "create", app)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -61,15 +67,15 @@ func (f *fleet) newLedger(app string) *ledger {
 	for _, m := range f.servers() {
 		p := &pen{m: m, api: f.api(m), tried: map[string][]int{}, last: map[string]int{}, refused: map[string]int{}, waiting: map[string]bool{}}
 		l.pens = append(l.pens, p)
-		l.work.Go(func() { p.run(ctx, app) })
+		l.work.Go(func() { p.run(ctx, app, interval) })
 	}
 	return l
 }
 
-func (p *pen) run(ctx context.Context, app string) {
+func (p *pen) run(ctx context.Context, app string, interval time.Duration) {
 	var writes sync.WaitGroup
 	defer writes.Wait()
-	tick := time.NewTicker(penPause)
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		if n, key, free := p.next(); free {

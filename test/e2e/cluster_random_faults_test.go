@@ -36,7 +36,7 @@ func TestFaultClusterRandomFaults(t *testing.T) {
 	defer d.logsIfFailed("db")
 	entry := d.through(d.members[7])
 	reads, posts := entry.load("https://shop.localhost/", "version=", 50), entry.posts("https://shop.localhost/", 10)
-	writes := d.newLedger("ledger")
+	writes := d.newPacedLedger("ledger", randomDrillWriteInterval)
 	stopSampling := watching(5*time.Second, d.sampleMemory)
 	defer stopSampling()
 	for end := time.Now().Add(time.Duration(minutes) * time.Minute); time.Now().Before(end); {
@@ -64,7 +64,12 @@ func TestFaultClusterRandomFaults(t *testing.T) {
 	t.Logf("RESULT state: equal on all %d servers", len(d.servers()))
 }
 
-const shopReplicas = 6
+const (
+	shopReplicas = 6
+	// All hosts share this machine's CPUs, and paas has a higher priority than containers. At the ledger's usual rate,
+	// three servers keep two cores busy, and leave the databases too little time to answer their status queries.
+	randomDrillWriteInterval = 200 * time.Millisecond
+)
 
 type randomDrill struct {
 	*pairBed
