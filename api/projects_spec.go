@@ -221,13 +221,13 @@ type ApplyService struct {
 	Pull     bool     `json:"pull,omitempty"`
 	// IfRelease is ServicePlan.Latest. The request is a conflict if the app has a later release.
 	IfRelease cluster.ReleaseVersion `json:"if_release"`
+	// Separated is that of the ServicePlan. Without it, those links stay until the next apply.
+	Separated []cluster.AppName `json:"separated,omitempty"`
 	// Source is the gzipped tar of the build context, or the image archive; nil unless ServicePlan.NeedsSource.
 	Source io.Reader `json:"-"`
 	// Commit and CommitInfo describe the origin of Source. Only the server sets them.
 	Commit     string              `json:"-"`
 	CommitInfo *cluster.CommitInfo `json:"-"`
-	// Separated is that of the ServicePlan. Only the server sets it.
-	Separated []cluster.AppName `json:"-"`
 }
 
 // ProjectPlan is the difference between a Project and the cluster. It contains no values of variables or files.
@@ -295,8 +295,8 @@ type ServicePlan struct {
 	Downtime bool `json:"downtime,omitempty"`
 	// NewRelease is set if the service gets a release or a run. Only the server sets it.
 	NewRelease bool `json:"-"`
-	// Separated has the linked apps of the project that the service may no longer connect to. Only the server sets it.
-	Separated []cluster.AppName `json:"-"`
+	// Separated has the linked apps of the project that the service may no longer connect to.
+	Separated []cluster.AppName `json:"separated,omitempty"`
 	// Pending is set if the service needs an ApplyService request, and NeedsSource if that must carry the source.
 	Pending     bool                   `json:"pending,omitempty"`
 	NeedsSource bool                   `json:"needs_source,omitempty"`

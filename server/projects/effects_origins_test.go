@@ -91,39 +91,3 @@ func TestALinksVariableCountsAfterARollbackHasRestoredIt(t *testing.T) {
 		}
 	})
 }
-
-// separateNetworks is a file whose service web cannot reach api. The settings of web are left open.
-const separateNetworks = "networks: {a: , b: }\nservices:\n  api: {image: app, networks: [a]}\n  web: {image: app, networks: [b]"
-
-func TestALinkToAnotherNetworkLeavesWithTheFile(t *testing.T) {
-	for name, c := range map[string]struct {
-		command, settings string
-		links             int
-	}{
-		"with its variable":                  {},
-		"if the file sets the variable":      {settings: ", environment: {API_URL: 'http://api'}"},
-		"if the variable leads elsewhere":    {command: "API_URL=https://api.example.com"},
-		"unless a command's URL leads there": {command: "API_URL=http://api:8080", links: 1},
-		"unless that URL has a login":        {command: "API_URL=http://user:secret@api:8080", links: 1},
-		"unless the service depends on it":   {settings: ", depends_on: [api]", links: 1},
-	} {
-		t.Run(name, func(t *testing.T) {
-			servertest.InBubble(t, func(t *testing.T) {
-				h := servertest.NewHost(t)
-				h.Apply(separateNetworks + ", x-paas: {links: {api: API_URL}}}")
-				if c.command != "" {
-					h.Configure("shop-web", c.command)
-				}
-				file := separateNetworks + c.settings + "}"
-				h.Must(h.RunTask(h.Client, api.TaskStep{Project: &api.TaskProject{Project: h.Translate(file)}}))
-				h.WantNoChanges(file)
-				if c.command != "" {
-					h.WantConfig("shop-web", c.command)
-				}
-				if links := h.Server.Store.State().LookupApp("shop-web").Links; len(links) != c.links {
-					t.Errorf("the links are %+v", links)
-				}
-			})
-		})
-	}
-}

@@ -181,6 +181,10 @@ func (p *pass) finishLinks(s *service, stated []link) (variables map[cluster.App
 		case i < 0 && owned && to != nil && (!app.SameProject(to) || (removed || overridden) && len(l.Databases) == 0 && slices.Contains(s.plan.Separated, l.To)):
 			unlinks = append(unlinks, l.To)
 			s.record(remove, "link", "%s", l.To)
+			if !removed && app.SameProject(to) {
+				p.note(s, "environment."+l.Variable, "to keep the link, add "+to.Project.Service+" to depends_on",
+					"refers to %s, which %s can no longer connect to", to.Project.Service, s.Name)
+			}
 		case overridden, removed && (owned || i >= 0):
 			variables[l.To] = ""
 		}

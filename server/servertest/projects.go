@@ -71,7 +71,7 @@ func (h *Host) Plan(p api.Project) (*api.ProjectPlan, string) {
 	return plan, strings.ReplaceAll(string(data), `"`, "")
 }
 
-// ApplySteps applies a project as the CLI does, but stops after limit requests.
+// ApplySteps applies a project with one request for each service, like project.Apply, but stops after limit requests.
 func (h *Host) ApplySteps(p api.Project, limit int) error {
 	h.T.Helper()
 	plan, _ := h.Plan(p)
@@ -83,7 +83,7 @@ func (h *Host) ApplySteps(p api.Project, limit int) error {
 		for i, s := range p.Services {
 			if step := plan.Services[i]; step.Pending && (len(s.DependsOn) > 0) == dependents && limit > 1 {
 				limit--
-				in := api.ApplyService{Project: p.Name, Service: s, Skipped: p.Skipped, IfRelease: step.Latest}
+				in := api.ApplyService{Project: p.Name, Service: s, Skipped: p.Skipped, IfRelease: step.Latest, Separated: step.Separated}
 				if _, err := h.Client.ApplyService(h.T.Context(), step.App, in, nil); err != nil {
 					return err
 				}

@@ -1,7 +1,6 @@
 package datarefs
 
 import (
-	"net/url"
 	"slices"
 	"strings"
 
@@ -213,25 +212,17 @@ func (r *Resolver) leadsTo(v Value, l cluster.Link) bool {
 	if v.has(l.Host, cluster.PartHost) {
 		return true
 	}
-	isHost := func(alias string) bool { return cluster.Hostname(alias) == hostOf(v) || alias == hostAfterLogin(v) }
 	to := r.st.LookupApp(l.To)
-	return to != nil && r.app.SameProject(to) && slices.ContainsFunc(to.Project.Aliases, isHost) ||
+	return to != nil && r.app.SameProject(to) && slices.Contains(to.Project.Aliases, string(hostOf(v))) ||
 		slices.ContainsFunc(wordRE().FindAllStringSubmatch(v.Text().Reveal(), -1), func(m []string) bool { return m[1] == string(l.Host) })
 }
 
-// hostOf returns the first word of a value's endpoint, which is the host if the value is a URL without a login.
+// hostOf returns the host of a URL or an address. It does not use url.Parse, which refuses passwords that drivers accept.
 func hostOf(v Value) cluster.Hostname {
-	host, _, _ := strings.Cut(wordRE().FindString(endpoint(v)), ":")
+	address := endpoint(v)
+	authority, _, _ := strings.Cut(address, "/")
+	host, _, _ := strings.Cut(wordRE().FindString(address[strings.LastIndex(authority, "@")+1:]), ":")
 	return cluster.Hostname(host)
-}
-
-// hostAfterLogin returns the host of a URL with a login, or else "".
-func hostAfterLogin(v Value) string {
-	u, err := url.Parse(v.Text().Reveal())
-	if err != nil || u.User == nil {
-		return ""
-	}
-	return u.Hostname()
 }
 
 // endpoint returns a URL without its scheme and its options, which users edit.
