@@ -158,10 +158,12 @@ func newGallery(t *testing.T) *gallery {
 }
 
 // The attacks are made from the live route table and the API's own description,
-// so a new route or field is among them by itself.
+// so a new route or field is among them by itself. They run in fake time, because a streamed response gets the status
+// 200 if its refusal takes longer than rest.StreamGrace.
 func TestBadInputChangesNothing(t *testing.T) {
-	r := newGallery(t)
-	routes, d := r.describe()
+	var routes []rest.Route
+	var d *description
+	servertest.InBubble(t, func(t *testing.T) { routes, d = newGallery(t).describe() })
 	sent, tolerated := 0, 0
 	for _, route := range routes {
 		if strings.HasPrefix(route.Path, "/git/") || strings.HasPrefix(route.Path, "/prometheus/") || route.Path == "/metrics" || route.Public {
@@ -173,10 +175,11 @@ func TestBadInputChangesNothing(t *testing.T) {
 		if route.Name == "start-task" {
 			continue // its steps are the bodies of other routes; see TestBadTasksAreRefused
 		}
-		t.Run(route.Name, func(t *testing.T) {
+		servertest.RunInBubble(t, route.Name, func(t *testing.T) {
 			if d.Paths[route.Path][strings.ToLower(route.Method)].OperationID != route.Name {
 				t.Fatalf("%s %s is not described", route.Method, route.Path)
 			}
+			r := newGallery(t)
 			for _, a := range d.attacks(strings.ToLower(route.Method), route.Path, route.Name) {
 				if tamed(a) != "" {
 					tolerated++
@@ -187,10 +190,10 @@ func TestBadInputChangesNothing(t *testing.T) {
 					t.Errorf("%s %s: %s = %s\n\t%.600s", a.method, a.path, a.field, shown(a.value), wrong)
 				}
 			}
+			if out := r.Log.String(); strings.Contains(out, "hunter2") || strings.Contains(out, "level=ERROR") {
+				t.Errorf("the log:\n%s", out)
+			}
 		})
-	}
-	if out := r.Log.String(); strings.Contains(out, "hunter2") || strings.Contains(out, "level=ERROR") {
-		t.Errorf("the log:\n%s", out)
 	}
 	t.Logf("%d routes, %d bad requests; %d more are not bad", len(routes), sent, tolerated)
 }
