@@ -154,7 +154,7 @@ func fetchTrust(ctx context.Context, dial mesh.DialFunc, n *identity.Node, r *cl
 	}}
 	client := &http.Client{Transport: d.Transport(mesh.ALPNPeer, control.PeerDialTime)}
 	defer client.CloseIdleConnections()
-	var last error
+	last := errors.New("the cluster has listed no other server")
 	for range trustTries {
 		for _, m := range r.Servers() {
 			if m.ID == n.ID {

@@ -1,10 +1,13 @@
 package server_test
 
 import (
+	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
+	"time"
 
 	"paas/api/mesh"
 	"paas/cluster"
@@ -15,7 +18,36 @@ import (
 	"paas/server"
 	"paas/server/control"
 	"paas/server/servertest"
+	"paas/store"
+	"paas/store/command"
 )
+
+func TestAServerJoinsOnlyAfterTheFirstServerHasRegistered(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h, registersAt := servertest.MakeHost(t, nil), time.Now().Add(time.Minute)
+		h.Proposing = func(_ *store.Store, c command.Command) error {
+			if _, registers := c.(command.RegisterNode); registers && time.Now().Before(registersAt) {
+				return errors.New("the agent is slow")
+			}
+			return nil
+		}
+		h.Start()
+		token, err := h.Server.NewAdminToken(t.Context(), "tester")
+		h.Must(err)
+		h.Client = h.As(token)
+		j := h.JoinString(identity.RoleServer)
+		c := servertest.InMemory(server.Config{Dir: filepath.Join(t.TempDir(), "data"), Listen: heldport.Address(t), Name: "new", Zone: "b"})
+
+		_, err = server.Join(t.Context(), c, j)
+		servertest.WantKind(t, err, cluster.KindUnavailable, "starting")
+		if nodes := slices.Collect(h.Server.Store.State().Nodes()); len(nodes) > 0 {
+			t.Errorf("node %s was admitted", nodes[0].Name)
+		}
+
+		servertest.PassTime(time.Until(registersAt) - 5*time.Second)
+		h.Must(servertest.ErrorOf(server.Join(t.Context(), c, j)))
+	})
+}
 
 func TestServerThatJoinsMayBeCutOffAnywhere(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {

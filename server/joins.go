@@ -115,6 +115,11 @@ func (s *joinService) Join(ctx context.Context, in api.JoinRequest) (*api.Joined
 	if err != nil {
 		return nil, err
 	}
+	if n.Server {
+		if err := s.awaitRegistration(ctx); err != nil {
+			return nil, err
+		}
+	}
 	if err := s.addressTaken(j, n.Address); err != nil {
 		return nil, err
 	}
@@ -130,6 +135,25 @@ func (s *joinService) Join(ctx context.Context, in api.JoinRequest) (*api.Joined
 	s.Log.Info("node joined", "node", string(out.Node), "name", in.Name, "role", in.Role.String())
 	st := s.Store.State()
 	return &api.Joined{Node: out.Node, Chain: string(chain), Cluster: st.Settings().ID, Domain: st.Settings().Domain, Roster: *st.Roster()}, nil
+}
+
+// registrationWait is how long a joining server waits for this one's node record.
+const registrationWait = 10 * time.Second
+
+// awaitRegistration waits until this server is in the roster, from which a new server learns whom to ask for the cluster's
+// keys. In a new or recovered cluster, that happens only when the server's own agent has connected.
+func (s *joinService) awaitRegistration(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, registrationWait)
+	defer cancel()
+	err := s.Until(ctx, func(st *cluster.State) (bool, error) {
+		_, err := st.Node(s.Self)
+		return err == nil, nil
+	})
+	if err != nil {
+		return cluster.Errorf(cluster.KindUnavailable, "starting", "this host cannot join the cluster yet").
+			Because("the cluster's first server is still starting").WithHint("try again in a few seconds; the join token is still valid")
+	}
+	return nil
 }
 
 // find returns the join token with an ID, if secret is its secret.
