@@ -158,7 +158,7 @@ func newGallery(t *testing.T) *gallery {
 }
 
 // The attacks are made from the live route table and the API's own description,
-// so a new route or field is among them by itself. They run in fake time, because a streamed response gets the status
+// so they include each new route and field. They run in fake time, because a streamed response gets the status
 // 200 if its refusal takes longer than rest.StreamGrace.
 func TestBadInputChangesNothing(t *testing.T) {
 	var routes []rest.Route

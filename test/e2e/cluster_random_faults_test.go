@@ -67,7 +67,7 @@ func TestFaultClusterRandomFaults(t *testing.T) {
 const (
 	shopReplicas = 6
 	// All hosts share this machine's CPUs, and paas has a higher priority than containers. At the ledger's usual rate,
-	// three servers keep two cores busy, and leave the databases too little time to answer their status queries.
+	// three servers keep two cores busy, and leave the databases too little time to respond to status queries.
 	randomDrillWriteInterval = 200 * time.Millisecond
 )
 
