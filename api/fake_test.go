@@ -1,6 +1,3 @@
-// All tests of this package are external. A single internal one would make "go test" compile the package a second time,
-// with a copy of huma.Register for each route.
-
 package api_test
 
 import (
@@ -25,6 +22,7 @@ import (
 type fake struct {
 	apitest.Fake
 	deploy func(ctx context.Context, in DeploySource, report func(Progress)) (*DeployResult, error)
+	plan   *ProjectPlan
 	watch  func(report func(Progress)) error
 	follow func(ctx context.Context, since uint64, send func(cluster.Event) error) error
 	logs   func(ctx context.Context, in mesh.LogsRequest, send func(mesh.LogLine) error) error
@@ -38,6 +36,13 @@ func (f *fake) DeploySource(ctx context.Context, app cluster.AppName, in DeployS
 		return f.deploy(ctx, in, report)
 	}
 	return f.Fake.DeploySource(ctx, app, in, report)
+}
+
+func (f *fake) PlanProject(ctx context.Context, in Project) (*ProjectPlan, error) {
+	if f.plan != nil {
+		return f.plan, nil
+	}
+	return f.Fake.PlanProject(ctx, in)
 }
 
 func (f *fake) WatchDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID,

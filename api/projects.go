@@ -80,6 +80,11 @@ func addProjectRoutes(t *rest.Table, s ComposeService) {
 		if err != nil {
 			return err
 		}
+		if !out.AcceptsShown { // an older server may lead by the time that the client sends the field back
+			for i := range out.Services {
+				out.Services[i].Separated = nil
+			}
+		}
 		return c.JSON(http.StatusOK, out)
 	})
 	rest.Raw(t, prepareProjectRoute, lines, func(c echo.Context) error {

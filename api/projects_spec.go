@@ -295,7 +295,8 @@ type ServicePlan struct {
 	Downtime bool `json:"downtime,omitempty"`
 	// NewRelease is set if the service gets a release or a run. Only the server sets it.
 	NewRelease bool `json:"-"`
-	// Separated has the linked apps of the project that the service may no longer connect to.
+	// Separated has the linked apps of the project that the service may no longer connect to. The API omits it
+	// until all servers accept it.
 	Separated []cluster.AppName `json:"separated,omitempty"`
 	// Pending is set if the service needs an ApplyService request, and NeedsSource if that must carry the source.
 	Pending     bool                   `json:"pending,omitempty"`
