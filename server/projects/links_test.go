@@ -1,10 +1,12 @@
 package projects_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"paas/api"
+	"paas/cluster"
 	"paas/server/servertest"
 )
 
@@ -32,6 +34,7 @@ func TestALinkToAnotherNetworkLeavesWithTheFile(t *testing.T) {
 		"if only the user has its name":       {command: "API_URL=https://api:secret@api.example.com"},
 		"unless a command's URL leads there":  {command: "API_URL=http://api:8080/users/@me", links: 1},
 		"unless that URL has a login":         {command: "API_URL=http://user:a^b@api:8080", links: 1},
+		"unless that address has settings":    {command: "API_URL=api:6379,password=p@ss", links: 1},
 		"unless the service depends on it":    {settings: ", depends_on: [api]", links: 1},
 	}
 	for way, apply := range ways {
@@ -61,30 +64,89 @@ func TestALinkToAnotherNetworkLeavesWithTheFile(t *testing.T) {
 	}
 }
 
-func TestARollbackDoesNotRestoreTheURLOfARemovedLink(t *testing.T) {
+// rollBack rolls an app back, and returns the warnings of the preview that contain text.
+func rollBack(h *servertest.Host, app cluster.AppName, text string) []string {
+	h.T.Helper()
+	preview, err := h.Client.Preview(h.T.Context(), app, api.PreviewRequest{Rollback: &api.Rollback{}})
+	h.Must(err)
+	h.Change(h.Client.Rollback(h.T.Context(), app, api.Rollback{}))
+	return slices.DeleteFunc(preview.Warnings, func(warning string) bool { return !strings.Contains(warning, text) })
+}
+
+// If the address stayed, the earlier token would go to the other host.
+func TestARollbackRestoresTheURLOfARemovedLinkWithItsTokenAndAWarning(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
 		h := servertest.NewHost(t)
-		h.Apply(linkAcrossNetworks)
-		h.Apply(separateNetworks + ", environment: {API_URL: 'https://api.example.com'}}")
-		h.Change(h.Client.Rollback(t.Context(), "shop-web", api.Rollback{}))
-		h.WantConfig("shop-web", "API_URL=https://api.example.com")
+		h.Apply(separateNetworks + ", environment: {API_TOKEN: own}, x-paas: {links: {api: API_URL}}}")
+		h.Apply(separateNetworks + ", environment: {API_TOKEN: vendor, API_URL: 'https://api.example.com'}}")
+		got := rollBack(h, "shop-web", "API_URL")
+		want := "API_URL will refer to shop-api, which is not linked; to link it: paas links add shop-web shop-api"
+		if !slices.Equal(got, []string{want}) {
+			t.Errorf("the warnings are %q", got)
+		}
+		h.WantConfig("shop-web", "API_URL=http://shop-api.internal", "API_TOKEN=own")
 	})
 }
 
-func TestARollbackRestoresOtherPrivateURLs(t *testing.T) {
-	for name, c := range map[string]struct{ earlier, later string }{
-		"of the app itself":       {"URL=http://shop-api.internal", "URL=https://example.com"},
-		"with the same host":      {"URL=http://shop-web.internal/v1", "URL=http://shop-web.internal/v2"},
-		"of another kind of host": {"URL=http://host.docker.internal", "URL=https://example.com"},
+func TestARollbackWarnsOnlyOfAddressesThatTheAppCannotReach(t *testing.T) {
+	for name, c := range map[string]struct {
+		app            cluster.AppName
+		earlier, later string
+		warnings       int
+	}{
+		"the private host of an app": {"shop-api", "PEER=http://shop-web.internal", "PEER=https://example.com", 1},
+		"the name of a service":      {"shop-api", "PEER=http://web:8080", "PEER=https://example.com", 1},
+		"that name as a host":        {"shop-api", "PEER_HOST=web", "PEER_HOST=example.com", 1},
+		"that name as a word":        {"shop-api", "PEER_ROLE=web", "PEER_ROLE=worker", 0},
+		"a linked service":           {"shop-web", "PEER=http://api:8080", "PEER=https://example.com", 0},
+		"the app itself":             {"shop-api", "PEER=http://shop-api.internal", "PEER=https://example.com", 0},
+		"the same host":              {"shop-api", "PEER=http://shop-web.internal/v1", "PEER=http://shop-web.internal/v2", 0},
+		"another kind of host":       {"shop-api", "PEER=http://host.docker.internal", "PEER=https://example.com", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			servertest.InBubble(t, func(t *testing.T) {
 				h := servertest.NewHost(t)
 				h.Apply(linkAcrossNetworks)
-				h.Configure("shop-api", c.earlier)
-				h.Configure("shop-api", c.later)
-				h.Change(h.Client.Rollback(t.Context(), "shop-api", api.Rollback{}))
-				h.WantConfig("shop-api", c.earlier)
+				h.Configure(c.app, c.earlier)
+				h.Configure(c.app, c.later)
+				if got := rollBack(h, c.app, "PEER"); len(got) != c.warnings {
+					t.Errorf("the warnings are %q", got)
+				}
+				h.WantConfig(c.app, c.earlier)
+			})
+		})
+	}
+}
+
+func TestARollbackKnowsTheHostOfALinkAfterARename(t *testing.T) {
+	for name, c := range map[string]struct {
+		unlinks, relinks bool
+		want             []string
+	}{
+		"that has stayed":      {},
+		"that was removed":     {true, false, []string{"PEER will refer to backend, which is not linked; to link it: paas links add web backend"}},
+		"that was added again": {true, true, []string{"PEER will refer to a host name that the link to backend does not have"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.InBubble(t, func(t *testing.T) {
+				h := servertest.NewHost(t)
+				h.CreateApp("web")
+				h.CreateApp("service")
+				h.MustDeploy("web", servertest.Procfile("web: ok\n"))
+				h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "service"}))
+				_, err := h.Client.RenameApp(t.Context(), "service", api.RenameApp{Name: "backend"})
+				h.Must(err)
+				if c.unlinks {
+					h.Change(h.Client.Unlink(t.Context(), "web", "backend"))
+				}
+				if c.relinks {
+					h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend"}))
+				}
+				h.Configure("web", "PEER=http://service.internal")
+				h.Configure("web", "PEER=https://example.com")
+				if got := rollBack(h, "web", "PEER"); !slices.Equal(got, c.want) {
+					t.Errorf("the warnings are %q", got)
+				}
 			})
 		})
 	}

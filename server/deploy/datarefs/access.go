@@ -41,10 +41,13 @@ func (r *Resolver) Access(releases ...*cluster.Release) (Access, error) {
 	return all, nil
 }
 
-// isLinked reports whether host is a name of one of the app's links.
+// isLinked reports whether host is a name of one of the app's links. A renamed database also has its current name.
 func (r *Resolver) isLinked(host string) bool {
 	return slices.ContainsFunc(r.app.Links, func(l cluster.Link) bool {
 		to := r.st.LookupApp(l.To)
+		if to != nil && to.Service != nil && string(to.Name.PrivateHost()) == host {
+			return true
+		}
 		return string(l.Host) == host || to != nil && r.app.SameProject(to) && slices.Contains(to.Project.Aliases, host)
 	})
 }

@@ -16,6 +16,8 @@ var (
 	hostKeyRE = cluster.Pattern(`(?i)host|server|addr`)
 	// userSettingRE matches the user in a connection string of libpq, JDBC or .NET.
 	userSettingRE = cluster.Pattern(`(?i)\b(?:user(?:name| id)?|uid) ?= ?['"]?([\w.-]+)`)
+	// settingsRE matches the settings after an address, as in cache:6379,password=secret.
+	settingsRE = cluster.Pattern(`(?s)[,; ]\w+=.*`)
 	// anchorKeyRE matches the end of a name such as PGHOST or DB_PASSWORD, and siblingKeyRE the end of those next to it.
 	anchorKeyRE  = cluster.Pattern(`(?i)(host_?(name)?|server|addr(ess)?|pass(word|wd)?|pwd?)$`)
 	siblingKeyRE = cluster.Pattern(`(?i)^(?:(user_?(?:name)?|login)|(port)|(?:db|database)?_?name|database|db)$`)
@@ -220,6 +222,9 @@ func (r *Resolver) leadsTo(v Value, l cluster.Link) bool {
 // hostOf returns the host of a URL or an address. It does not use url.Parse, which refuses passwords that drivers accept.
 func hostOf(v Value) cluster.Hostname {
 	address := endpoint(v)
+	if !strings.Contains(v.Text().Reveal(), "://") {
+		address = settingsRE().ReplaceAllString(address, "")
+	}
 	authority, _, _ := strings.Cut(address, "/")
 	host, _, _ := strings.Cut(wordRE().FindString(address[strings.LastIndex(authority, "@")+1:]), ":")
 	return cluster.Hostname(host)

@@ -95,13 +95,8 @@ func (r *Resolver) reasonToKeep(key string, now, then Value) string {
 			return "its earlier value refers to database " + string(r.nameAt(host))
 		}
 	}
-	host := hostOf(then)
-	switch to := r.nameAt(host); {
-	case !strings.HasSuffix(string(host), privateSuffix) || r.inUse(host) || r.st.LookupApp(to) == nil:
-	case unset:
-		return "the link to " + string(to) + " was removed"
-	case host != hostOf(now) && to != r.app.Name && !r.isLinked(string(host)):
-		return "its earlier value refers to " + string(to) + ", which is not linked"
+	if host := hostOf(then); unset && strings.HasSuffix(string(host), privateSuffix) && !r.inUse(host) && r.st.LookupApp(r.nameAt(host)) != nil {
+		return "the link to " + string(r.nameAt(host)) + " was removed"
 	}
 	return ""
 }

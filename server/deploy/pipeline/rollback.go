@@ -68,6 +68,11 @@ func (s *service) planRollback(
 		p.Warnings = append(p.Warnings, diagnosis.SourceOverrides)
 	}
 	p.Kept = kept
+	unreachable, err := refs.Unreachable(next.Config)
+	if err != nil {
+		return nil, change, err
+	}
+	p.Warn(unreachable...)
 	if !in.Again && app.Service == nil {
 		p.Warnings = append(p.Warnings, releaseplan.KeptSizes(old.Processes, next.Processes)...)
 	}
