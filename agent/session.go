@@ -135,7 +135,8 @@ func (a *Agent) session(ctx context.Context, server string) (welcomed time.Time,
 		return welcomed, fmt.Errorf("dial server %s: %w", server, err)
 	}
 	defer a.routed.Store(false)
-	s, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Hello: a.hello(ctx), Heartbeat: a.heartbeat,
+	hello := a.hello(ctx)
+	s, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Hello: hello, Heartbeat: a.heartbeat,
 		Calls: a.calls, Volume: a.calls.Volume, Upgrade: a.upgrade, Roster: a.hosts.now(), OnWelcome: a.welcome, Logger: a.log})
 	if err != nil {
 		return welcomed, fmt.Errorf("open session with %s: %w", server, err)
@@ -153,6 +154,11 @@ func (a *Agent) session(ctx context.Context, server string) (welcomed time.Time,
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return s.Run(ctx, a.desired) })
 	g.Go(func() error { return a.report(ctx, s) })
+	if a.config.Apps {
+		g.Go(func() error {
+			return followVersion(ctx, a.runtime.Engine, hello.Node.DockerVersion, s.ReportDockerVersion)
+		})
+	}
 	return welcomed, g.Wait()
 }
 

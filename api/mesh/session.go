@@ -126,7 +126,11 @@ type News struct {
 	Observed []Observed
 	// Gone are volumes of AssignmentSet.Destroyed of which nothing is left on the node.
 	Gone []cluster.VolumeID
+	// DockerVersion is set if it has changed since Hello. Older servers ignore it.
+	DockerVersion string
 }
+
+func (n News) empty() bool { return len(n.Observed) == 0 && len(n.Gone) == 0 && n.DockerVersion == "" }
 
 // AssignmentSet is everything a node should have, at one index. What the agent
 // has and the set does not name is stopped and removed, but for volumes.

@@ -246,8 +246,8 @@ func (s *AgentSession) talk(ctx context.Context) error {
 // flush sends what was reported.
 func (s *AgentSession) flush(ctx context.Context) error {
 	news, router := s.out.take()
-	if len(news.Observed)+len(news.Gone) > 0 {
-		if err := s.control.WriteMessage(ctx, message{Observed: news.Observed, Gone: news.Gone}); err != nil {
+	if !news.empty() {
+		if err := s.control.WriteMessage(ctx, message{Observed: news.Observed, Gone: news.Gone, DockerVersion: news.DockerVersion}); err != nil {
 			return err
 		}
 	}
@@ -300,6 +300,12 @@ func (s *AgentSession) ReportRouter(status cluster.RouterStatus) error {
 	return s.nudge()
 }
 
+// ReportDockerVersion sends the version of the node's engine. Like Report, it does not wait.
+func (s *AgentSession) ReportDockerVersion(version string) error {
+	s.out.setDockerVersion(version)
+	return s.nudge()
+}
+
 func (s *AgentSession) nudge() error {
 	if s.mux.IsClosed() {
 		return s.server.lost(context.Background(), yamux.ErrSessionShutdown)
@@ -316,6 +322,7 @@ type outbox struct {
 	at       map[cluster.AllocationID]int // index in observed
 	router   *cluster.RouterStatus
 	gone     []cluster.VolumeID // sorted
+	docker   string
 }
 
 func (o *outbox) observe(observed []Observed) {
@@ -351,12 +358,18 @@ func (o *outbox) route(status cluster.RouterStatus) {
 	o.router = &status
 }
 
+func (o *outbox) setDockerVersion(version string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.docker = version
+}
+
 // take empties the box.
 func (o *outbox) take() (News, *cluster.RouterStatus) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	news, router := News{Observed: o.observed, Gone: o.gone}, o.router
-	o.observed, o.at, o.router, o.gone = nil, nil, nil, nil
+	news, router := News{Observed: o.observed, Gone: o.gone, DockerVersion: o.docker}, o.router
+	o.observed, o.at, o.router, o.gone, o.docker = nil, nil, nil, nil, ""
 	return news, router
 }
 

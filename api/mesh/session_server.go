@@ -274,7 +274,10 @@ func (s *SessionServer) listen(ctx context.Context, control *streamWire, node cl
 		if len(m.Gone) > 0 {
 			in.lose(m.Gone)
 		}
-		if m.Router != nil || len(m.Observed)+len(m.Gone) > 0 {
+		if m.DockerVersion != "" {
+			in.setDockerVersion(m.DockerVersion)
+		}
+		if m.Router != nil || len(m.Observed)+len(m.Gone) > 0 || m.DockerVersion != "" {
 			wait.Notify(wake)
 		}
 	}
@@ -287,7 +290,7 @@ func (s *SessionServer) tell(ctx context.Context, node cluster.NodeID, in *outbo
 			return ctx.Err()
 		}
 		news, router := in.take()
-		if len(news.Observed)+len(news.Gone) > 0 {
+		if !news.empty() {
 			if err := s.events.NodeObserved(ctx, node, news); err != nil {
 				return fmt.Errorf("record observations: %w", err)
 			}

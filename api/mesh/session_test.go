@@ -72,6 +72,13 @@ func TestSessionCarriesFullSetsAndNews(t *testing.T) {
 		if n := heard(w, func() int { return len(w.alive) }) - before; n != 10 {
 			t.Errorf("%d heartbeats in ten intervals", n)
 		}
+		if err := l.agent.ReportDockerVersion("29.1.0"); err != nil {
+			t.Error(err)
+		}
+		synctest.Wait()
+		if got := heard(w, func() string { return w.docker }); got != "29.1.0" {
+			t.Errorf("the Docker version is %q", got)
+		}
 		l.stop()
 		if err := <-l.run; !errors.Is(err, context.Canceled) {
 			t.Errorf("run: got %v", err)

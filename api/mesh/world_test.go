@@ -32,6 +32,7 @@ type world struct {
 	alive    []time.Time
 	observed []Observed
 	gone     []cluster.VolumeID
+	docker   string
 	router   cluster.RouterStatus
 	space    []cluster.Space
 	fetching []cluster.AllocationID
@@ -81,6 +82,7 @@ func (w *world) NodeObserved(ctx context.Context, _ cluster.NodeID, news News) e
 	defer w.mu.Unlock()
 	w.observed = append(w.observed, news.Observed...)
 	w.gone = append(w.gone, news.Gone...)
+	w.docker += news.DockerVersion
 	return nil
 }
 

@@ -210,13 +210,17 @@ func nodeFields(o *display.Output, n *api.NodeDetail, now time.Time) [][2]string
 	if labels == nil {
 		labels = []string{"none"}
 	}
+	version := n.Version
+	if n.DockerVersion != "" {
+		version += ", Docker " + n.DockerVersion
+	}
 	fields := [][2]string{{"Node", n.Name + "  " + string(n.ID)}, {"Zone", n.Zone}, {"Role", nodeRole(&n.NodeInfo)},
 		{"State", o.State(nodeState(&n.NodeInfo)) + "  since " + format.Age(now.Sub(n.StateAt))},
 		{"Heard", heard}, {"Address", n.Address}, {"Router", router}, {"Labels", strings.Join(labels, ", ")},
 		{"Memory", fmt.Sprintf("%s of %s %s reserved", gib(n.ReservedBytes), gib(n.MemoryBytes),
 			o.Value(format.Reworded("GiB", "GB")))},
 		{"CPU", fmt.Sprintf("%.1f of %.1f reserved, %s", float64(n.ReservedMilli)/1000, float64(n.CPUMilli)/1000, n.Arch)},
-		{"Version", n.Version + ", Docker " + n.DockerVersion}}
+		{"Version", version}}
 	for _, s := range n.Space {
 		fields = append(fields, [2]string{"Disk", s.Path + "  " + o.Value(s.Describe())})
 	}

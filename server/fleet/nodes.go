@@ -68,6 +68,9 @@ func (f *Fleet) NodeJoined(ctx context.Context, h mesh.Hello) (mesh.Welcome, err
 	now := time.Now().UTC()
 	by := command.By{Actor: "agent " + n.Name, At: now}
 	known, err := f.Store.State().Node(n.ID)
+	if err == nil && n.Apps && n.DockerVersion == "" {
+		n.DockerVersion = known.DockerVersion // the engine has not responded in time
+	}
 	if err != nil || !cluster.SameReport(known, &n) {
 		if err != nil {
 			n.CreatedAt = now
@@ -93,7 +96,22 @@ func (f *Fleet) NodeObserved(ctx context.Context, node cluster.NodeID, news mesh
 	if err := f.observe(ctx, by, node, news.Observed); err != nil {
 		return err
 	}
+	if err := f.recordDockerVersion(ctx, by, node, news.DockerVersion); err != nil {
+		return err
+	}
 	return f.forgetVolumes(ctx, by, node, news.Gone)
+}
+
+// recordDockerVersion stores the version of a node's engine, unless it is empty or known.
+func (f *Fleet) recordDockerVersion(ctx context.Context, by command.By, node cluster.NodeID, version string) error {
+	known, _ := f.Store.State().Node(node)
+	if known == nil || version == "" || version == known.DockerVersion {
+		return nil
+	}
+	n := *known
+	n.DockerVersion = version
+	_, err := f.Store.Propose(ctx, command.RegisterNode{By: by, Node: n})
+	return err
 }
 
 // forgetVolumes removes the records of destroyed volumes whose data the node has deleted.
