@@ -80,7 +80,7 @@ func TestARollbackRestoresTheURLOfARemovedLinkWithItsTokenAndAWarning(t *testing
 		h.Apply(separateNetworks + ", environment: {API_TOKEN: own}, x-paas: {links: {api: API_URL}}}")
 		h.Apply(separateNetworks + ", environment: {API_TOKEN: vendor, API_URL: 'https://api.example.com'}}")
 		got := rollBack(h, "shop-web", "API_URL")
-		want := "API_URL will refer to shop-api, which is not linked; to link it: paas links add shop-web shop-api"
+		want := "API_URL will refer to shop-api, which is not linked; link it afterwards: paas links add shop-web shop-api"
 		if !slices.Equal(got, []string{want}) {
 			t.Errorf("the warnings are %q", got)
 		}
@@ -124,7 +124,7 @@ func TestARollbackKnowsTheHostOfALinkAfterARename(t *testing.T) {
 		want             []string
 	}{
 		"that has stayed":      {},
-		"that was removed":     {true, false, []string{"PEER will refer to backend, which is not linked; to link it: paas links add web backend"}},
+		"that was removed":     {true, false, []string{"PEER will refer to backend, which is not linked; link it afterwards: paas links add web backend"}},
 		"that was added again": {true, true, []string{"PEER will refer to a host name that the link to backend does not have"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -33,7 +33,7 @@ func (r *Resolver) Unreachable(config map[string]cluster.Secret) (cluster.Fixes,
 			all = append(all, cluster.Fix{Text: fmt.Sprintf("%s will refer to a host name that the link to %s does not have", key, to.Name)})
 			continue
 		}
-		text := fmt.Sprintf("%s will refer to %s, which is not linked; to link it", key, to.Name)
+		text := fmt.Sprintf("%s will refer to %s, which is not linked; link it afterwards", key, to.Name)
 		all = append(all, cluster.NewFix(text, "paas links add %s %s", r.app.Name, to.Name))
 	}
 	return all, nil
