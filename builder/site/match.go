@@ -75,13 +75,27 @@ func (r *redirect) expandTarget(req *http.Request, values []capture) (to string,
 		path = "/" + strings.TrimLeft(path, "/") // two slashes would make it another site's URL
 	}
 	if !strings.HasPrefix(query, "?") && len(r.query) == 0 && req.URL.RawQuery != "" {
-		query = "?" + req.URL.RawQuery + query
+		query = "?" + escapeQuery(req.URL.RawQuery) + query
 	}
 	here := t.site == "" || strings.EqualFold(hostOf(t.site), req.Host)
 	if here && samePath(path, req.URL.Path) && (len(r.query) == 0 || query == "?"+req.URL.RawQuery) {
 		return "", false
 	}
 	return t.site + path + query, true
+}
+
+// escapeQuery escapes the bytes of a request's raw query that servers accept, but that a URL must not have there.
+func escapeQuery(raw string) string {
+	const hex = "0123456789ABCDEF"
+	var out []byte
+	for _, c := range []byte(raw) {
+		if c <= ' ' || c >= 0x7f || c == '\\' || c == '#' {
+			out = append(out, '%', hex[c>>4], hex[c&0xf])
+		} else {
+			out = append(out, c)
+		}
+	}
+	return string(out)
 }
 
 // samePath compares an escaped path with an unescaped path.

@@ -44,7 +44,8 @@ func TestRedirects(t *testing.T) {
 			"/news/": "200 news", "/_redirects": "200 home",
 		}},
 		{"/a /b#part\n/b /c?x=1#y 302\n/c/:id /:idx/:id 302\n/d/:x/* /search?q=:x&rest=:splat 302", map[string]string{
-			"/a": "301 /b#part", "/a?q=1": "301 /b?q=1#part", "/b?q=1": "302 /c?x=1#y", "/c/1": "302 /:idx/1",
+			`/a?q=é\%20`: "301 /b?q=%C3%A9%5C%20#part",
+			"/a":         "301 /b#part", "/a?q=1": "301 /b?q=1#part", "/b?q=1": "302 /c?x=1#y", "/c/1": "302 /:idx/1",
 			"/d/a%26b/c/d": "302 /search?q=a%26b&rest=c%2Fd",
 		}},
 		{"/store id=:id kind=new /new/:id\n/search q=:q /search?query=:q 301!", map[string]string{
@@ -176,6 +177,7 @@ func TestLargeRulesAreBounded(t *testing.T) {
 
 func FuzzRedirects(f *testing.F) {
 	f.Add(exampleRedirects, "/go/a/b?x=1")
+	f.Add(exampleRedirects, "/go/a?x=1 2")
 	f.Add("/:a/* a=:b /:a/:b/:splat 301!\n/* /:splat 200", "/x//y/?a=%2F")
 	f.Add("/* /:splat/\\x 302", "/%0d%0aX:1")
 	f.Fuzz(func(t *testing.T, text, target string) {

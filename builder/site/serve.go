@@ -137,7 +137,7 @@ func (h *staticHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.applyRule(w, r, rule)
 	case moved != "":
 		if r.URL.RawQuery != "" {
-			moved += "?" + r.URL.RawQuery
+			moved += "?" + escapeQuery(r.URL.RawQuery)
 		}
 		w.Header().Set("Location", moved)
 		w.WriteHeader(http.StatusMovedPermanently)
