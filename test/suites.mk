@@ -116,11 +116,13 @@ vm: build ## paas as systemd's service in a virtual machine: limits of builds, k
 vagrant-test: build ## the cluster of the Vagrantfile, with one machine powered off
 	scripts/vagrant-test
 
+# By default, Go minimizes each new input for up to a minute, which leaves a target with large inputs no time to fuzz.
 FUZZTIME ?= 20s
 fuzz: ## every fuzz target in turn, each for FUZZTIME
 	@failed=; for f in $$(git grep -l '^func Fuzz' -- '*_test.go'); do \
 	  for name in $$(sed -n 's/^func \(Fuzz[A-Za-z0-9_]*\).*/\1/p' $$f); do \
-	    echo "$$name in ./$$(dirname $$f)"; go test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) ./$$(dirname $$f) || failed="$$failed $$name"; \
+	    echo "$$name in ./$$(dirname $$f)"; \
+	    go test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 100x ./$$(dirname $$f) || failed="$$failed $$name"; \
 	  done; done; [ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
 
 soak: ## the router's long tests, and half an hour of all kinds of requests with the race detector
