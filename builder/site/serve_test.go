@@ -67,6 +67,11 @@ func TestStaticPaths(t *testing.T) {
 		t.Errorf("redirect to %s", resp.Header.Get("Location"))
 	}
 	w := httptest.NewRecorder()
+	h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, `/docs?q=é\`, nil))
+	if got := w.Header().Get("Location"); got != "./docs/?q=%C3%A9%5C" {
+		t.Errorf("redirect to %s", got)
+	}
+	w = httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/", strings.NewReader("x")))
 	if w.Code != http.StatusMethodNotAllowed {
 		t.Errorf("POST: %d", w.Code)
