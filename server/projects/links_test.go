@@ -88,6 +88,66 @@ func TestARollbackRestoresTheURLOfARemovedLinkWithItsTokenAndAWarning(t *testing
 	})
 }
 
+// linkedApps deploys web, and creates backend for it to link to.
+func linkedApps(t *testing.T) *servertest.Host {
+	h := servertest.NewHost(t)
+	h.CreateApp("web")
+	h.CreateApp("backend")
+	h.MustDeploy("web", servertest.Procfile("web: ok\n"))
+	return h
+}
+
+func TestARollbackRestoresTheVariableOfALinkThatHasAnotherAddress(t *testing.T) {
+	for name, earlier := range map[string]string{
+		"to the link":      "API_URL=http://backend.internal",
+		"to a third party": "API_URL=https://api.example.org",
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.InBubble(t, func(t *testing.T) {
+				h := linkedApps(t)
+				h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend", Variable: "API_URL"}))
+				h.Configure("web", earlier, "API_TOKEN=earlier")
+				h.Configure("web", "API_URL=https://api.example.com", "API_TOKEN=vendor")
+				if got := rollBack(h, "web", "API_URL"); len(got) != 0 {
+					t.Errorf("the warnings are %q", got)
+				}
+				h.WantConfig("web", earlier, "API_TOKEN=earlier")
+			})
+		})
+	}
+}
+
+func TestARollbackWarnsIfCredentialsReturnWithoutTheirAddress(t *testing.T) {
+	for name, c := range map[string]struct {
+		earlier    []string
+		keepConfig bool
+		want       []string
+	}{
+		"with a token": {earlier: []string{"API_URL=https://api.example.com", "API_TOKEN=vendor"}, want: []string{
+			"the host in API_URL does not return to that of v2, and may receive earlier credentials from API_TOKEN; " +
+				"to keep the current variables: paas rollback v2 -a web --keep-config"}},
+		"not with --keep-config":      {earlier: []string{"API_URL=https://api.example.com", "API_TOKEN=vendor"}, keepConfig: true},
+		"not with the same token":     {earlier: []string{"API_URL=https://api.example.com", "API_TOKEN=own"}},
+		"not without a token":         {earlier: []string{"API_URL=https://api.example.com"}},
+		"not without an address":      {earlier: []string{"API_TOKEN=vendor"}},
+		"not with the link's address": {earlier: []string{"API_URL=http://backend.internal/v1", "API_TOKEN=vendor"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.InBubble(t, func(t *testing.T) {
+				h := linkedApps(t)
+				h.Configure("web", c.earlier...)
+				h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend", Variable: "API_URL", Replace: true}))
+				h.Configure("web", "API_TOKEN=own")
+				p, err := h.Client.Preview(t.Context(), "web", api.PreviewRequest{Rollback: &api.Rollback{To: 2, KeepConfig: c.keepConfig}})
+				h.Must(err)
+				if !slices.Equal(p.Warnings, c.want) {
+					t.Errorf("the warnings are %q", p.Warnings)
+				}
+			})
+		})
+	}
+}
+
 func TestARollbackWarnsOnlyOfAddressesThatTheAppCannotReach(t *testing.T) {
 	for name, c := range map[string]struct {
 		app            cluster.AppName
@@ -150,4 +210,38 @@ func TestARollbackKnowsTheHostOfALinkAfterARename(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestARollbackKnowsBothNamesOfARenamedDatabase(t *testing.T) {
+	for _, host := range []string{"db.internal", "cache.internal"} {
+		servertest.RunInBubble(t, host, func(t *testing.T) {
+			h := servertest.NewHostWithDatabases(t)
+			h.Must(servertest.ErrorOf(h.Client.CreateService(t.Context(), api.CreateService{Kind: "valkey", Name: "db", Plan: "tiny"}, nil)))
+			h.CreateApp("web")
+			h.MustDeploy("web", servertest.Procfile("web: ok\n"))
+			h.Configure("web", "PEER_HOST="+host)
+			h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "db"}))
+			h.Must(servertest.ErrorOf(h.Client.RenameApp(t.Context(), "db", api.RenameApp{Name: "cache"})))
+			h.Change(h.Client.ChangeConfig(t.Context(), "web", api.ChangeConfig{Unset: []string{"PEER_HOST"}}))
+			if got := rollBack(h, "web", "PEER_HOST"); len(got) != 0 {
+				t.Errorf("the warnings are %q", got)
+			}
+			h.WantConfig("web", "PEER_HOST="+host)
+		})
+	}
+}
+
+func TestTheRollbackOfAReviewAppSuggestsNoLink(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		const review = "shop-web-br-topic"
+		h := servertest.NewHost(t)
+		h.Apply(separateNetworks + "}")
+		h.Must(h.AddBranch("shop-web", "topic"))
+		h.ReviewTopic("shop-web")
+		h.Configure(review, "PEER=http://shop-api.internal")
+		h.Configure(review, "PEER=https://example.com")
+		if got := rollBack(h, review, "PEER"); !slices.Equal(got, []string{"PEER will refer to shop-api, which is not linked"}) {
+			t.Errorf("the warnings are %q", got)
+		}
+	})
 }

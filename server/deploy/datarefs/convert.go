@@ -222,7 +222,7 @@ func (r *Resolver) leadsTo(v Value, l cluster.Link) bool {
 // hostOf returns the host of a URL or an address. It does not use url.Parse, which refuses passwords that drivers accept.
 func hostOf(v Value) cluster.Hostname {
 	address := endpoint(v)
-	if !strings.Contains(v.Text().Reveal(), "://") {
+	if !isURL(v) {
 		address = settingsRE().ReplaceAllString(address, "")
 	}
 	authority, _, _ := strings.Cut(address, "/")

@@ -74,7 +74,10 @@ func (r *Resolver) reasonToKeep(key string, now, then Value) string {
 	}
 	unset := now.Text() == ""
 	revoked := slices.ContainsFunc(then.hosts(), func(host cluster.Hostname) bool { return r.revoked(then, host) })
-	if l, linked := r.linkOf(key); linked {
+	l, linked := r.linkOf(key)
+	// A variable that a user has pointed away from a linked app returns like any other, together with its credentials.
+	overridden := !unset && r.targetAt(l.Host) == nil && !r.leadsTo(now, l)
+	if linked && !overridden {
 		if unset && !revoked && r.leadsTo(then, l) {
 			return "" // it was unset by mistake, or its release failed
 		}
@@ -95,7 +98,8 @@ func (r *Resolver) reasonToKeep(key string, now, then Value) string {
 			return "its earlier value refers to database " + string(r.nameAt(host))
 		}
 	}
-	if host := hostOf(then); unset && strings.HasSuffix(string(host), privateSuffix) && !r.inUse(host) && r.st.LookupApp(r.nameAt(host)) != nil {
+	host := cmp.Or(r.databaseAt(hostOf(then)), hostOf(then))
+	if unset && strings.HasSuffix(string(host), privateSuffix) && !r.inUse(host) && r.st.LookupApp(r.nameAt(host)) != nil {
 		return "the link to " + string(r.nameAt(host)) + " was removed"
 	}
 	return ""
