@@ -49,7 +49,7 @@ type message struct {
 	Space       []cluster.Space       `cbor:"9,keyasint,omitempty"` // of a heartbeat
 	Roster      *cluster.Roster       `cbor:"10,keyasint,omitempty"`
 	Gone        []cluster.VolumeID    `cbor:"11,keyasint,omitempty"`
-	// DockerVersion is that of News.
+	// DockerVersion carries News.DockerVersion.
 	DockerVersion string `cbor:"18,keyasint,omitempty"`
 	// AcceptsPacked, in a welcome, lets the agent send Packed in its heartbeats.
 	AcceptsPacked bool           `cbor:"16,keyasint,omitempty"`

@@ -117,33 +117,68 @@ func TestARollbackRestoresTheVariableOfALinkThatHasAnotherAddress(t *testing.T) 
 	}
 }
 
-func TestARollbackWarnsIfCredentialsReturnWithoutTheirAddress(t *testing.T) {
+func TestARollbackRemovesAnAddressThatWasSetInTheVariableOfALaterLink(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := linkedApps(t)
+		h.Configure("web", "API_TOKEN=earlier")
+		h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend", Variable: "API_URL"}))
+		h.Configure("web", "API_URL=https://api.example.com", "API_TOKEN=vendor")
+		h.Change(h.Client.Rollback(t.Context(), "web", api.Rollback{To: 2}))
+		if config := h.ConfigOf("web"); config["API_URL"] != "" || config["API_TOKEN"] != "earlier" {
+			t.Errorf("the variables are %v", config)
+		}
+	})
+}
+
+const misdirected = "only one of API_URL and API_TOKEN returns to v2, so the app may send the credential to the wrong host; " +
+	"to avoid that, keep the current variables"
+
+func TestARollbackWarnsIfACredentialReturnsWithoutItsAddress(t *testing.T) {
+	const vendor = "API_URL=https://api.example.com "
 	for name, c := range map[string]struct {
-		earlier    []string
-		keepConfig bool
-		want       []string
+		earlier           string
+		keepConfig, warns bool
 	}{
-		"with a token": {earlier: []string{"API_URL=https://api.example.com", "API_TOKEN=vendor"}, want: []string{
-			"the host in API_URL does not return to that of v2, and may receive earlier credentials from API_TOKEN; " +
-				"to keep the current variables: paas rollback v2 -a web --keep-config"}},
-		"not with --keep-config":      {earlier: []string{"API_URL=https://api.example.com", "API_TOKEN=vendor"}, keepConfig: true},
-		"not with the same token":     {earlier: []string{"API_URL=https://api.example.com", "API_TOKEN=own"}},
-		"not without a token":         {earlier: []string{"API_URL=https://api.example.com"}},
-		"not without an address":      {earlier: []string{"API_TOKEN=vendor"}},
-		"not with the link's address": {earlier: []string{"API_URL=http://backend.internal/v1", "API_TOKEN=vendor"}},
+		"with a token":                  {earlier: vendor + "API_TOKEN=vendor", warns: true},
+		"with a default address":        {earlier: "API_TOKEN=vendor", warns: true},
+		"not with --keep-config":        {earlier: vendor + "API_TOKEN=vendor", keepConfig: true},
+		"not with the same token":       {earlier: vendor + "API_TOKEN=own"},
+		"not with a setting":            {earlier: vendor + "API_TIMEOUT=5"},
+		"not with another host's token": {earlier: vendor + "MAIL_TOKEN=mail"},
+		"not with the link's address":   {earlier: "API_URL=http://backend.internal/v1 API_TOKEN=vendor"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			servertest.InBubble(t, func(t *testing.T) {
-				h := linkedApps(t)
-				h.Configure("web", c.earlier...)
-				h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend", Variable: "API_URL", Replace: true}))
-				h.Configure("web", "API_TOKEN=own")
-				p, err := h.Client.Preview(t.Context(), "web", api.PreviewRequest{Rollback: &api.Rollback{To: 2, KeepConfig: c.keepConfig}})
-				h.Must(err)
-				if !slices.Equal(p.Warnings, c.want) {
-					t.Errorf("the warnings are %q", p.Warnings)
-				}
-			})
+		servertest.RunInBubble(t, name, func(t *testing.T) {
+			h := linkedApps(t)
+			h.Configure("web", strings.Fields(c.earlier)...)
+			h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend", Variable: "API_URL", Replace: true}))
+			h.Configure("web", "API_TOKEN=own")
+			p, err := h.Client.Preview(t.Context(), "web", api.PreviewRequest{Rollback: &api.Rollback{To: 2, KeepConfig: c.keepConfig}})
+			h.Must(err)
+			if slices.Equal(p.Warnings, []string{misdirected}) != c.warns || !c.warns && p.Warnings != nil {
+				t.Errorf("the warnings are %q", p.Warnings)
+			}
+		})
+	}
+}
+
+// An agent removes no variables, so those that were added later stay.
+func TestTheRollbackOfAnAgentWarnsIfItSeparatesACredentialFromItsAddress(t *testing.T) {
+	for earlier, want := range map[string][]string{
+		"API_URL=https://api.example.org":             {misdirected},
+		"API_TOKEN=earlier":                           {misdirected},
+		"API_URL=https://api.example.com/v1":          nil,
+		"API_URL=https://user:secret@api.example.org": nil,
+	} {
+		servertest.RunInBubble(t, earlier, func(t *testing.T) {
+			h := linkedApps(t)
+			h.Configure("web", earlier)
+			h.Configure("web", "API_URL=https://api.example.com", "API_TOKEN=vendor")
+			agent := h.As(h.AgentToken(h.Client, cluster.RestrictionAgent))
+			p, err := agent.Preview(t.Context(), "web", api.PreviewRequest{Rollback: &api.Rollback{}})
+			h.Must(err)
+			if !slices.Equal(p.Warnings, want) {
+				t.Errorf("the warnings are %q", p.Warnings)
+			}
 		})
 	}
 }

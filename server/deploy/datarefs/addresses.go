@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"paas/builder/mask"
 	"paas/cluster"
 )
 
@@ -43,40 +44,53 @@ func (r *Resolver) Unreachable(config map[string]cluster.Secret) (cluster.Fixes,
 	return all, nil
 }
 
-// Misdirected returns a warning if a rollback to old keeps a URL that had another host then, and restores other
-// variables. The app may send those to the wrong host. config has the variables after the rollback. The URL of a managed
-// database needs no warning, because it has its own credentials.
-func (r *Resolver) Misdirected(old *cluster.Release, config map[string]cluster.Secret) (string, error) {
+// Misdirected returns a warning for each URL and credential of which a rollback to old restores only one, so that the
+// app may send the credential to the wrong host. config has the variables after the rollback. Only the names show what
+// belongs together: API_TOKEN is taken to be for API_URL, because they begin with the same word.
+func (r *Resolver) Misdirected(old *cluster.Release, config map[string]cluster.Secret) (cluster.Fixes, error) {
 	now, err := r.valuesOf(&cluster.Release{Config: r.app.Config})
 	then, failed := r.valuesOf(&cluster.Release{Config: old.Config})
 	next, refused := r.valuesOf(&cluster.Release{Config: config})
 	if err := cmp.Or(err, failed, refused); err != nil {
-		return "", err
+		return nil, err
 	}
-	var urls, restored []string
-	for _, key := range slices.Sorted(maps.Keys(next)) {
-		switch v := next[key]; {
-		case v.Text() == "" || v.Parts() != nil:
-		case v.Text() == now[key].Text():
-			if isURL(v) && isURL(then[key]) && hostOf(v) != hostOf(then[key]) && !r.leadsToSameLink(v, then[key]) {
-				urls = append(urls, key)
+	var all cluster.Fixes
+	keys := slices.Sorted(maps.Keys(next))
+	for _, url := range keys {
+		if !isURL(next[url]) || passwordInURLRE().MatchString(next[url].Text().Reveal()) {
+			continue
+		}
+		for _, key := range keys {
+			if !mask.IsCredential(key) || firstWord(key) != firstWord(url) || next[key].Text() == "" {
+				continue
 			}
-		case v.Text() == then[key].Text():
-			restored = append(restored, key)
+			together := func(release Values) bool {
+				return release[key].Text() == next[key].Text() && r.sameHost(release[url], next[url])
+			}
+			if !together(now) && !together(then) {
+				text := fmt.Sprintf("only one of %s and %s returns to %s, so the app may send the credential to the wrong host",
+					url, key, old.Version)
+				all = append(all, cluster.Fix{Text: text + "; to avoid that, keep the current variables"})
+			}
 		}
 	}
-	if urls == nil || restored == nil {
-		return "", nil
-	}
-	return fmt.Sprintf("the host in %s does not return to that of %s, and may receive earlier credentials from %s",
-		strings.Join(urls, ", "), old.Version, strings.Join(restored, ", ")), nil
+	return all, nil
+}
+
+// passwordInURLRE matches a URL that has its own password.
+var passwordInURLRE = cluster.Pattern(`://[^/@]*:[^/]*@`)
+
+func firstWord(key string) string {
+	word, _, _ := strings.Cut(key, "_")
+	return word
 }
 
 func isURL(v Value) bool { return strings.Contains(v.Text().Reveal(), "://") }
 
-// leadsToSameLink reports whether two values have addresses of one link, which may have several host names.
-func (r *Resolver) leadsToSameLink(a, b Value) bool {
-	return slices.ContainsFunc(r.app.Links, func(l cluster.Link) bool { return r.leadsTo(a, l) && r.leadsTo(b, l) })
+// sameHost reports whether two addresses lead to the same host. A link may have several names.
+func (r *Resolver) sameHost(a, b Value) bool {
+	return hostOf(a) == hostOf(b) ||
+		slices.ContainsFunc(r.app.Links, func(l cluster.Link) bool { return r.leadsTo(a, l) && r.leadsTo(b, l) })
 }
 
 // appAt returns the app that has a private host name, or the member of the app's project that has an alias, or else nil.

@@ -68,11 +68,12 @@ func (s *service) planRollback(
 		p.Warnings = append(p.Warnings, diagnosis.SourceOverrides)
 	}
 	p.Kept = kept
-	warnings, err := addressWarnings(refs, app, old, next, in)
-	if err != nil {
+	unreachable, err := refs.Unreachable(next.Config)
+	misdirected, failed := refs.Misdirected(old, next.Config)
+	if err := cmp.Or(err, failed); err != nil {
 		return nil, change, err
 	}
-	p.Warn(warnings...)
+	p.Warn(slices.Concat(unreachable, misdirected)...)
 	if !in.Again && app.Service == nil {
 		p.Warnings = append(p.Warnings, releaseplan.KeptSizes(old.Processes, next.Processes)...)
 	}
@@ -85,22 +86,6 @@ func (s *service) planRollback(
 		p.Warnings = append(p.Warnings, api.WarningDataStays)
 	}
 	return p, change, nil
-}
-
-// addressWarnings returns the warnings about the hosts in the variables of next, which a rollback to old creates.
-func addressWarnings(refs *datarefs.Resolver, app *cluster.App, old, next *cluster.Release, in api.Rollback) (cluster.Fixes, error) {
-	all, err := refs.Unreachable(next.Config)
-	if err != nil {
-		return nil, err
-	}
-	text, err := refs.Misdirected(old, next.Config)
-	switch {
-	case text == "":
-		return all, err
-	case in.Again || in.KeepConfig:
-		return append(all, cluster.Fix{Text: text}), nil
-	}
-	return append(all, cluster.NewFix(text+"; to keep the current variables", "paas rollback %s -a %s --keep-config", old.Version, app.Name)), nil
 }
 
 // keptVariables returns the variables that a request leaves as they are now.
