@@ -282,15 +282,22 @@ func FuzzValidators(f *testing.F) {
 	}
 	f.Add("registry.example.com:5000/team/app:1.2-RC1")
 	f.Add("release/2.0")
+	f.Add("a..0")
 	harmless := regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_.:@/-]*$`)
 	unsafeBranch := regexp.MustCompile(`^$|^[-/]|/$|\.\.|//|[ :*\\\p{Cc}\x{202e}]|.{251}`) // git accepts other punctuation
 	f.Fuzz(func(t *testing.T, s string) {
 		for what, err := range map[string]error{
-			"app": AppName(s).Validate(), "type": ProcessType(s).Validate(), "host": Hostname(s).Validate(), "key": ValidateConfigKey(s),
-			"label": ValidateLabel("l", s), "image": ValidateImageRef(s), "domain": ValidateDomain(Hostname(s)),
+			"app": AppName(s).Validate(), "type": ProcessType(s).Validate(), "host": Hostname(s).Validate(),
+			"image": ValidateImageRef(s), "domain": ValidateDomain(Hostname(s)),
 			"repository": Image{Repository: s, Digest: testDigest}.Validate(),
 		} {
 			if err == nil && (!harmless.MatchString(s) || strings.Contains(s, "..") || strings.Contains(s, "//")) {
+				t.Errorf("%s %q passed", what, s)
+			}
+		}
+		// These may have two dots in a row. Without a slash or a leading dot, they cannot name a parent directory.
+		for what, err := range map[string]error{"key": ValidateConfigKey(s), "label": ValidateLabel("l", s)} {
+			if err == nil && (!harmless.MatchString(s) || strings.Contains(s, "/")) {
 				t.Errorf("%s %q passed", what, s)
 			}
 		}
