@@ -130,8 +130,10 @@ func TestARollbackRemovesAnAddressThatWasSetInTheVariableOfALaterLink(t *testing
 	})
 }
 
-const misdirected = "only one of API_URL and API_TOKEN returns to v2, so the app may send the credential to the wrong host; " +
-	"to avoid that, keep the current variables"
+const (
+	separated   = "only one of API_URL and API_TOKEN returns to v2, so the app may send the credential to the wrong host"
+	misdirected = separated + "; to avoid that, keep the current variables"
+)
 
 func TestARollbackWarnsIfACredentialReturnsWithoutItsAddress(t *testing.T) {
 	const vendor = "API_URL=https://api.example.com "
@@ -155,6 +157,44 @@ func TestARollbackWarnsIfACredentialReturnsWithoutItsAddress(t *testing.T) {
 			p, err := h.Client.Preview(t.Context(), "web", api.PreviewRequest{Rollback: &api.Rollback{To: 2, KeepConfig: c.keepConfig}})
 			h.Must(err)
 			if slices.Equal(p.Warnings, []string{misdirected}) != c.warns || !c.warns && p.Warnings != nil {
+				t.Errorf("the warnings are %q", p.Warnings)
+			}
+		})
+	}
+}
+
+// A variable that a command needs returns even if the others are kept.
+func TestARollbackAdvisesToKeepTheVariablesOnlyIfThatHelps(t *testing.T) {
+	for name, keep := range map[string]bool{"without --keep-config": false, "with --keep-config": true} {
+		servertest.RunInBubble(t, name, func(t *testing.T) {
+			h := servertest.NewHost(t)
+			h.CreateApp("web")
+			h.CreateApp("backend")
+			h.MustDeploy("web", servertest.Procfile("web: ok --token "+cluster.Reference("API_TOKEN")+"\n"))
+			h.Configure("web", "API_URL=https://api.example.com", "API_TOKEN=vendor")
+			h.MustDeploy("web", servertest.Procfile("web: ok\n"))
+			h.Change(h.Client.ChangeConfig(t.Context(), "web", api.ChangeConfig{Unset: []string{"API_TOKEN"}}))
+			h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend", Variable: "API_URL", Replace: true}))
+			p, err := h.Client.Preview(t.Context(), "web", api.PreviewRequest{Rollback: &api.Rollback{To: 2, KeepConfig: keep}})
+			h.Must(err)
+			if !slices.Equal(p.Warnings, []string{separated}) {
+				t.Errorf("the warnings are %q", p.Warnings)
+			}
+		})
+	}
+}
+
+func TestARetryDoesNotWarnOfANewAddressOrCredential(t *testing.T) {
+	for _, fix := range []string{"API_TOKEN=corrected", "API_URL=https://api.example.net"} {
+		servertest.RunInBubble(t, fix, func(t *testing.T) {
+			h := linkedApps(t)
+			h.Configure("web", "API_URL=https://api.example.com", "API_TOKEN=vendor")
+			_, _, err := h.Deploy("web", servertest.Procfile("web: needs ABSENT\n"))
+			servertest.WantKind(t, err, cluster.KindRolloutFailed, "rollout.crashed")
+			retry := &api.Rollback{To: 3, Again: true, Config: new(servertest.Assignments(fix))}
+			p, err := h.Client.Preview(t.Context(), "web", api.PreviewRequest{Rollback: retry})
+			h.Must(err)
+			if p.Warnings != nil {
 				t.Errorf("the warnings are %q", p.Warnings)
 			}
 		})

@@ -64,14 +64,20 @@ func (r *Resolver) Misdirected(old *cluster.Release, config map[string]cluster.S
 			if !mask.IsCredential(key) || firstWord(key) != firstWord(url) || next[key].Text() == "" {
 				continue
 			}
-			together := func(release Values) bool {
-				return release[key].Text() == next[key].Text() && r.sameHost(release[url], next[url])
+			// from reports whether the credential is that of one release, and the host that of another.
+			from := func(credential, host Values) bool {
+				return credential[key].Text() == next[key].Text() && r.sameHost(host[url], next[url])
 			}
-			if !together(now) && !together(then) {
-				text := fmt.Sprintf("only one of %s and %s returns to %s, so the app may send the credential to the wrong host",
-					url, key, old.Version)
-				all = append(all, cluster.Fix{Text: text + "; to avoid that, keep the current variables"})
+			mixed := from(now, then) || from(then, now) // not if a retry sets a new value
+			if !mixed || from(now, now) || from(then, then) {
+				continue
 			}
+			text := fmt.Sprintf("only one of %s and %s returns to %s, so the app may send the credential to the wrong host",
+				url, key, old.Version)
+			if !r.lacks(old, url) && !r.lacks(old, key) {
+				text += "; to avoid that, keep the current variables"
+			}
+			all = append(all, cluster.Fix{Text: text})
 		}
 	}
 	return all, nil

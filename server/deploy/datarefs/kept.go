@@ -25,16 +25,25 @@ func (r *Resolver) KeptConfig(old *cluster.Release) ([]api.KeptVariable, error) 
 	if err != nil {
 		return nil, err
 	}
-	var needed []string
-	for _, p := range old.Processes {
-		needed = append(needed, cluster.References(strings.Join(slices.Concat(p.Command, p.Check.Command), " "))...)
-	}
 	for _, d := range cluster.ConfigDifferences(r.app.Config, old.Config) {
-		if d.Had || !slices.Contains(needed, d.Key) {
+		if !r.lacks(old, d.Key) {
 			reasons[d.Key] = cmp.Or(reasons[d.Key], "only the code is rolled back")
 		}
 	}
 	return r.listKept(reasons), nil
+}
+
+// lacks reports whether a command of old needs a variable that the app does not have now.
+func (r *Resolver) lacks(old *cluster.Release, key string) bool {
+	if _, set := r.app.Config[key]; set {
+		return false
+	}
+	for _, p := range old.Processes {
+		if slices.Contains(cluster.References(strings.Join(slices.Concat(p.Command, p.Check.Command), " ")), key) {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *Resolver) listKept(reasons map[string]string) (kept []api.KeptVariable) {
