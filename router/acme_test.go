@@ -4,6 +4,8 @@ package router
 
 import (
 	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -212,6 +214,11 @@ func TestACMEChallenges(t *testing.T) {
 			}
 			if got := leafOf(t, r, "a.localhost").Issuer.CommonName; strings.Contains(got, "Pebble") {
 				t.Errorf("private host has a certificate of %s", got)
+			}
+			for _, cert := range []*x509.Certificate{leaf, leafOf(t, r, "a.localhost")} {
+				if key, ok := cert.PublicKey.(*ecdsa.PublicKey); !ok || key.Curve != elliptic.P256() {
+					t.Errorf("the key for %v is not ECDSA P-256", cert.DNSNames)
+				}
 			}
 			if _, err := tls.Dial("tcp", r.HTTPSAddr().String(), &tls.Config{ServerName: "other.example.com", InsecureSkipVerify: true}); err == nil {
 				t.Error("a host outside the table was answered")

@@ -35,6 +35,29 @@ func TestACMERenewsACertificateBeforeItExpires(t *testing.T) {
 	}
 }
 
+// Another e-mail address means another account, and a CA lets only the account that ordered a certificate replace it.
+func TestACMERenewsACertificateOfAnotherAccount(t *testing.T) {
+	const host, lifeSeconds = "shop.example.com", 600
+	s := certstest.NewStore(t)
+	a, b := start(t, s, nil), start(t, s, func(c *Config) { c.Node = "fedcba9876543210" })
+	p := startPebbleRefusing(t, 0, portOf(a.HTTPAddr()), portOf(a.HTTPSAddr()), map[string]any{
+		"profiles": map[string]any{"default": map[string]any{"description": "short", "validityPeriod": lifeSeconds}}})
+	table := tableOf(1, publicRoute(host, backend(t, "a-1", say("x"))))
+	a.SetACME(p.acme)
+	a.SetTable(table)
+	p.issued(t, a, host)
+
+	changed := p.acme
+	changed.Email = "successor@example.com"
+	b.SetACME(changed)
+	b.SetTable(table)
+	old := p.issued(t, b, host)
+	if err := b.certs.RenewDue(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	await.True(t, "the renewed certificate", func() bool { return !leafOf(t, b, host).Equal(old) })
+}
+
 func TestACMECompletesAnInterruptedRenewal(t *testing.T) {
 	t.Run("due", func(t *testing.T) { testInterruptedRenewal(t, 600) })
 	t.Run("no longer due", func(t *testing.T) { testInterruptedRenewal(t, 90*24*3600) })

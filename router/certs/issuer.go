@@ -119,7 +119,8 @@ func (i acmeIssuer) Issue(ctx context.Context, csr *x509.CertificateRequest) (*c
 // newACMEIssuer returns an issuer whose challenges the router's listeners serve. certmagic finds their ports in use and
 // does not listen itself.
 func (c *Manager) newACMEIssuer(cfg *certmagic.Config, s *storage, a ACMEConfig, log *zap.Logger) (acmeIssuer, error) {
-	// Without TestCA, certmagic would send repeated orders to a staging directory.
+	// Without TestCA, certmagic would send repeated orders to a staging directory. Its renewals would also name the
+	// certificate that they replace, which a CA refuses after a change of the account.
 	template := certmagic.ACMEIssuer{CA: a.Directory, TestCA: a.Directory, Email: a.Email, Profile: a.Profile,
 		Agreed: true, Logger: log}
 	if a.CA != "" {

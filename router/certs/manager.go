@@ -185,6 +185,8 @@ func (c *Manager) edgeConfig() certmagic.Config {
 		OCSP:                certmagic.OCSPConfig{DisableStapling: true}, // public CAs have discontinued OCSP
 		DisableStorageCheck: true,                                        // it would send 10 KiB through Raft
 		DisableARI:          true,
+		// The default, P-384, takes several times as long to sign a handshake.
+		KeySource: certmagic.StandardKeyGenerator{KeyType: certmagic.P256},
 	}
 }
 

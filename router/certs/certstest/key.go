@@ -9,7 +9,7 @@ import (
 // PrivateKey returns a new private key in the form that certmagic stores.
 func PrivateKey(t testing.TB) []byte {
 	t.Helper()
-	key, err := certmagic.DefaultKeyGenerator.GenerateKey()
+	key, err := certmagic.StandardKeyGenerator{KeyType: certmagic.P256}.GenerateKey()
 	if err != nil {
 		t.Fatal(err)
 	}
