@@ -132,7 +132,7 @@ func TestARollbackRemovesAnAddressThatWasSetInTheVariableOfALaterLink(t *testing
 
 const (
 	separated   = "only one of API_URL and API_TOKEN returns to v2, so the app may send the credential to the wrong host"
-	misdirected = separated + "; to avoid that, keep the current variables"
+	misdirected = separated + "; to avoid that, keep the current variables: --keep-config"
 )
 
 func TestARollbackWarnsIfACredentialReturnsWithoutItsAddress(t *testing.T) {
@@ -184,13 +184,29 @@ func TestARollbackAdvisesToKeepTheVariablesOnlyIfThatHelps(t *testing.T) {
 	}
 }
 
-func TestARetryDoesNotWarnOfANewAddressOrCredential(t *testing.T) {
-	for _, fix := range []string{"API_TOKEN=corrected", "API_URL=https://api.example.net"} {
+// Frameworks put these variables into the pages, and their first word says nothing about a host.
+func TestARollbackDoesNotWarnOfAPublicKey(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := linkedApps(t)
+		h.Configure("web", "VITE_MAPS_KEY=earlier")
+		h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend", Variable: "VITE_API_URL"}))
+		h.Configure("web", "VITE_MAPS_KEY=rotated")
+		p, err := h.Client.Preview(t.Context(), "web", api.PreviewRequest{Rollback: &api.Rollback{To: 2}})
+		h.Must(err)
+		if p.Warnings != nil {
+			t.Errorf("the warnings are %q", p.Warnings)
+		}
+	})
+}
+
+func TestARetryDoesNotWarnOfTheAddressOrCredentialThatItSets(t *testing.T) {
+	for _, fix := range []string{"API_TOKEN=corrected", "API_TOKEN=own", "API_URL=https://api.example.net"} {
 		servertest.RunInBubble(t, fix, func(t *testing.T) {
 			h := linkedApps(t)
 			h.Configure("web", "API_URL=https://api.example.com", "API_TOKEN=vendor")
 			_, _, err := h.Deploy("web", servertest.Procfile("web: needs ABSENT\n"))
 			servertest.WantKind(t, err, cluster.KindRolloutFailed, "rollout.crashed")
+			h.Configure("web", "API_URL=https://api.example.org", "API_TOKEN=own")
 			retry := &api.Rollback{To: 3, Again: true, Config: new(servertest.Assignments(fix))}
 			p, err := h.Client.Preview(t.Context(), "web", api.PreviewRequest{Rollback: retry})
 			h.Must(err)

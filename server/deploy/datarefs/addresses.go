@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"paas/builder/detect"
 	"paas/builder/mask"
 	"paas/cluster"
 )
@@ -45,8 +46,8 @@ func (r *Resolver) Unreachable(config map[string]cluster.Secret) (cluster.Fixes,
 }
 
 // Misdirected returns a warning for each URL and credential of which a rollback to old restores only one, so that the
-// app may send the credential to the wrong host. config has the variables after the rollback. Only the names show what
-// belongs together: API_TOKEN is taken to be for API_URL, because they begin with the same word.
+// app may send the credential to the wrong host. config has the restored and the kept variables. Only the names show
+// what belongs together: API_TOKEN is taken to be for API_URL, because they begin with the same word.
 func (r *Resolver) Misdirected(old *cluster.Release, config map[string]cluster.Secret) (cluster.Fixes, error) {
 	now, err := r.valuesOf(&cluster.Release{Config: r.app.Config})
 	then, failed := r.valuesOf(&cluster.Release{Config: old.Config})
@@ -61,23 +62,23 @@ func (r *Resolver) Misdirected(old *cluster.Release, config map[string]cluster.S
 			continue
 		}
 		for _, key := range keys {
-			if !mask.IsCredential(key) || firstWord(key) != firstWord(url) || next[key].Text() == "" {
+			isSecret := mask.IsCredential(key) && !detect.Public(key) && next[key].Text() != ""
+			if !isSecret || firstWord(key) != firstWord(url) {
 				continue
 			}
-			// from reports whether the credential is that of one release, and the host that of another.
-			from := func(credential, host Values) bool {
-				return credential[key].Text() == next[key].Text() && r.sameHost(host[url], next[url])
+			together := func(release Values) bool {
+				return release[key].Text() == next[key].Text() && r.sameHost(release[url], next[url])
 			}
-			mixed := from(now, then) || from(then, now) // not if a retry sets a new value
-			if !mixed || from(now, now) || from(then, then) {
+			if together(now) || together(then) {
 				continue
 			}
 			text := fmt.Sprintf("only one of %s and %s returns to %s, so the app may send the credential to the wrong host",
 				url, key, old.Version)
-			if !r.lacks(old, url) && !r.lacks(old, key) {
-				text += "; to avoid that, keep the current variables"
+			if r.lacks(old, url) || r.lacks(old, key) { // it would return anyway
+				all = append(all, cluster.Fix{Text: text})
+			} else {
+				all = append(all, cluster.FlagFix(text+"; to avoid that, keep the current variables", "keep-config"))
 			}
-			all = append(all, cluster.Fix{Text: text})
 		}
 	}
 	return all, nil

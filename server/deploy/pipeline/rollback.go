@@ -69,7 +69,7 @@ func (s *service) planRollback(
 	}
 	p.Kept = kept
 	unreachable, err := refs.Unreachable(next.Config)
-	misdirected, failed := refs.Misdirected(old, next.Config)
+	misdirected, failed := refs.Misdirected(old, withoutFixed(next.Config, change.Fix))
 	if err := cmp.Or(err, failed); err != nil {
 		return nil, change, err
 	}
@@ -86,6 +86,15 @@ func (s *service) planRollback(
 		p.Warnings = append(p.Warnings, api.WarningDataStays)
 	}
 	return p, change, nil
+}
+
+// withoutFixed returns config without the variables that a retry sets. fix may be nil.
+func withoutFixed(config map[string]cluster.Secret, fix *command.Fix) map[string]cluster.Secret {
+	config = maps.Clone(config)
+	for key := range cmp.Or(fix, &command.Fix{}).Set {
+		delete(config, key)
+	}
+	return config
 }
 
 // keptVariables returns the variables that a request leaves as they are now.
