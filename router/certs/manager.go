@@ -161,6 +161,7 @@ func (c *Manager) Run(ctx context.Context) error {
 	wg.Go(func() { c.fallback.follow(ctx, c, c.moved) })
 	wg.Go(func() { c.deleteExpired(ctx) })
 	wg.Go(func() { c.replacePremature(ctx) })
+	wg.Go(func() { c.keepRepairing(ctx) })
 	slots := [2]chan struct{}{make(chan struct{}, maxConcurrentOrders), make(chan struct{}, maxConcurrentOrders)}
 	c.Refresh()
 	for {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -99,33 +98,6 @@ func (c *Manager) obtain(ctx context.Context, cfg *certmagic.Config, host string
 	return err
 }
 
-// repair renews and loads a certificate that does not match its key. All routers together order at most one.
-func repair(ctx context.Context, cfg *certmagic.Config, host string) error {
-	lock := "repair_cert_" + host
-	if err := cfg.Storage.Lock(ctx, lock); err != nil {
-		return fmt.Errorf("%w: %w", errStorage, err)
-	}
-	defer func() { _ = cfg.Storage.Unlock(context.WithoutCancel(ctx), lock) }() // the lock also expires
-
-	// The attempt without force waits for a router that is storing the pair right now.
-	for _, force := range []bool{false, true} {
-		if _, err := cfg.CacheManagedCertificate(ctx, host); !isKeyMismatch(err) {
-			return err
-		}
-		if err := cfg.RenewCertSync(ctx, host, force); err != nil {
-			return err
-		}
-	}
-	_, err := cfg.CacheManagedCertificate(ctx, host)
-	return err
-}
-
-// isKeyMismatch reports whether a certificate was loaded with the key of another. An interrupted renewal leaves such a
-// pair, because certmagic stores the key first. Package tls has no error value for it.
-func isKeyMismatch(err error) bool {
-	return err != nil && strings.Contains(err.Error(), "does not match public key")
-}
-
 // activate unblocks handshakes with host's own certificate, and drops its previous ones: the other kind, and any from
 // former ACME issuers.
 func (c *Manager) activate(host string, h *hostCert) {
@@ -188,5 +160,6 @@ func (c *Manager) deleteExpired(ctx context.Context) {
 
 // RenewDue starts renewing the public certificates that are due, without waiting for the next maintenance pass.
 func (c *Manager) RenewDue(ctx context.Context) error {
+	c.repairDue(ctx)
 	return c.caches[kindACME].RenewManagedCertificates(ctx)
 }
