@@ -120,7 +120,11 @@ func TestACMERepairsARenewalThatWasUndoneInPart(t *testing.T) {
 	}
 	renew(b)
 	replaceKey(t, s, host)
+	orders := p.orders()
 	renew(c)
+	if fresh := p.issued(t, c, host); fresh.Equal(p.issued(t, b, host)) || p.orders() != orders+1 {
+		t.Errorf("the repair took %d orders, and its certificate has the serial number %v", p.orders()-orders, fresh.SerialNumber)
+	}
 }
 
 // replaceKey stores a private key that does not match the certificate of host.

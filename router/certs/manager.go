@@ -37,6 +37,7 @@ type Manager struct {
 	fallback *fallback
 	uploads  *uploads
 	moved    chan struct{} // like wake, for the fallback
+	repairs  chan struct{} // like wake, for keepRepairing
 	// signers is nil before Open. It is read without a lock because certmagic needs it while holding its cache lock.
 	signers atomic.Pointer[signers]
 
@@ -103,7 +104,7 @@ const (
 func New(cfg Config) *Manager {
 	c := &Manager{
 		config: cfg, log: cfg.Logger, acme: cfg.ACME, local: newLocalStorage(cfg.Dir, cfg.Logger),
-		wake: make(chan struct{}, 1), moved: make(chan struct{}, 1),
+		wake: make(chan struct{}, 1), moved: make(chan struct{}, 1), repairs: make(chan struct{}, 1),
 		hosts: map[string]*hostCert{}, issuers: map[string]bool{},
 	}
 	c.uploads = newUploads(c.local, cfg.Remote, c.log)

@@ -160,6 +160,6 @@ func (c *Manager) deleteExpired(ctx context.Context) {
 
 // RenewDue starts renewing the public certificates that are due, without waiting for the next maintenance pass.
 func (c *Manager) RenewDue(ctx context.Context) error {
-	c.repairDue(ctx)
+	wait.Notify(c.repairs)
 	return c.caches[kindACME].RenewManagedCertificates(ctx)
 }

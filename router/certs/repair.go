@@ -7,10 +7,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/caddyserver/certmagic"
-
-	"paas/internal/wait"
 )
 
 // repair renews and loads a certificate that does not match its key. All routers together order at most one.
@@ -42,7 +41,13 @@ func isKeyMismatch(err error) bool {
 
 // keepRepairing calls repairDue as often as certmagic renews, until ctx ends.
 func (c *Manager) keepRepairing(ctx context.Context) {
-	for wait.Sleep(ctx, certmagic.DefaultRenewCheckInterval) == nil {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(certmagic.DefaultRenewCheckInterval):
+		case <-c.repairs:
+		}
 		c.repairDue(ctx)
 	}
 }
@@ -70,6 +75,9 @@ func (c *Manager) repairIfDue(ctx context.Context, host string, h *hostCert) err
 	})
 	if len(due) == 0 || !storesMismatch(ctx, cfg, host) {
 		return nil
+	}
+	if err := checkIssuers(ctx, cfg.Issuers, host); err != nil { // before anything is locked
+		return err
 	}
 	if err := repair(ctx, cfg, host); err != nil {
 		return err
