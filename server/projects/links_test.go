@@ -132,7 +132,7 @@ func TestARollbackRemovesAnAddressThatWasSetInTheVariableOfALaterLink(t *testing
 
 const (
 	separated   = "only one of API_URL and API_TOKEN returns to v2, so the app may send the credential to the wrong host"
-	misdirected = separated + "; to avoid that, keep the current variables: --keep-config"
+	misdirected = separated + "; to avoid that, keep the current variables"
 )
 
 func TestARollbackWarnsIfACredentialReturnsWithoutItsAddress(t *testing.T) {
@@ -185,18 +185,20 @@ func TestARollbackAdvisesToKeepTheVariablesOnlyIfThatHelps(t *testing.T) {
 }
 
 // Frameworks put these variables into the pages, and their first word says nothing about a host.
-func TestARollbackDoesNotWarnOfAPublicKey(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		h := linkedApps(t)
-		h.Configure("web", "VITE_MAPS_KEY=earlier")
-		h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend", Variable: "VITE_API_URL"}))
-		h.Configure("web", "VITE_MAPS_KEY=rotated")
-		p, err := h.Client.Preview(t.Context(), "web", api.PreviewRequest{Rollback: &api.Rollback{To: 2}})
-		h.Must(err)
-		if p.Warnings != nil {
-			t.Errorf("the warnings are %q", p.Warnings)
-		}
-	})
+func TestARollbackDoesNotWarnOfPublicVariables(t *testing.T) {
+	for url, key := range map[string]string{"NUXT_API_URL": "NUXT_PUBLIC_MAPS_KEY", "NUXT_PUBLIC_API_URL": "NUXT_SESSION_PASSWORD"} {
+		servertest.RunInBubble(t, key, func(t *testing.T) {
+			h := linkedApps(t)
+			h.Configure("web", key+"=earlier")
+			h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend", Variable: url}))
+			h.Configure("web", key+"=rotated")
+			p, err := h.Client.Preview(t.Context(), "web", api.PreviewRequest{Rollback: &api.Rollback{To: 2}})
+			h.Must(err)
+			if p.Warnings != nil {
+				t.Errorf("the warnings are %q", p.Warnings)
+			}
+		})
+	}
 }
 
 func TestARetryDoesNotWarnOfTheAddressOrCredentialThatItSets(t *testing.T) {

@@ -58,7 +58,7 @@ func (r *Resolver) Misdirected(old *cluster.Release, config map[string]cluster.S
 	var all cluster.Fixes
 	keys := slices.Sorted(maps.Keys(next))
 	for _, url := range keys {
-		if !isURL(next[url]) || passwordInURLRE().MatchString(next[url].Text().Reveal()) {
+		if !isURL(next[url]) || detect.Public(url) || passwordInURLRE().MatchString(next[url].Text().Reveal()) {
 			continue
 		}
 		for _, key := range keys {
@@ -74,11 +74,11 @@ func (r *Resolver) Misdirected(old *cluster.Release, config map[string]cluster.S
 			}
 			text := fmt.Sprintf("only one of %s and %s returns to %s, so the app may send the credential to the wrong host",
 				url, key, old.Version)
-			if r.lacks(old, url) || r.lacks(old, key) { // it would return anyway
-				all = append(all, cluster.Fix{Text: text})
-			} else {
-				all = append(all, cluster.FlagFix(text+"; to avoid that, keep the current variables", "keep-config"))
+			// A variable that a command lacks returns anyway. The advice names no flag, because retries and pages show it too.
+			if !r.lacks(old, url) && !r.lacks(old, key) {
+				text += "; to avoid that, keep the current variables"
 			}
+			all = append(all, cluster.Fix{Text: text})
 		}
 	}
 	return all, nil
