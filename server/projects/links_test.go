@@ -1,6 +1,7 @@
 package projects_test
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -112,9 +113,40 @@ func TestARollbackRestoresTheVariableOfALinkThatHasAnotherAddress(t *testing.T) 
 					t.Errorf("the warnings are %q", got)
 				}
 				h.WantConfig("web", earlier, "API_TOKEN=earlier")
+				if got := rollBack(h, "web", "API_URL"); len(got) != 0 {
+					t.Errorf("the warnings of the undo are %q", got)
+				}
+				h.WantConfig("web", "API_URL=https://api.example.com", "API_TOKEN=vendor")
 			})
 		})
 	}
+}
+
+func TestARetryOverridesTheVariableOfALinkAgain(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := linkedApps(t)
+		h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend", Variable: "API_URL"}))
+		h.Configure("web", "NEEDED=1")
+		h.MustDeploy("web", servertest.Procfile("web: needs NEEDED\n"))
+		_, err := h.Client.ChangeConfig(t.Context(), "web", api.ChangeConfig{
+			Set: servertest.Assignments("API_URL=https://api.example.com", "API_TOKEN=vendor").Set, Unset: []string{"NEEDED"}})
+		h.Must(err)
+		retry := api.Rollback{To: h.Deployment("web").Release, Again: true, Config: new(servertest.Assignments("NEEDED=1"))}
+		h.Change(h.Client.Rollback(t.Context(), "web", retry))
+		h.WantConfig("web", "API_URL=https://api.example.com", "API_TOKEN=vendor")
+	})
+}
+
+func TestTheFixOfARefusedLinkKeepsItsVariable(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := linkedApps(t)
+		h.Configure("web", "API_URL=https://api.example.com")
+		_, err := h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend", Variable: "API_URL"})
+		refusal, ok := errors.AsType[*cluster.Error](err)
+		if !ok || !strings.Contains(refusal.Hint, "paas links add web backend --as API_URL --replace") {
+			t.Errorf("the error is %#v", err)
+		}
+	})
 }
 
 func TestARollbackRemovesAnAddressThatWasSetInTheVariableOfALaterLink(t *testing.T) {

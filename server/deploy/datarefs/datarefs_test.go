@@ -86,7 +86,7 @@ func TestALoginInSeparateVariablesDoesNotReturnInPart(t *testing.T) {
 	then := r.Convert(Values{"PGUSER": Literal("app2"), "PGPASSWORD": Literal("revoked"), "MODE": Literal("a")})
 	reasons := map[string]string{}
 	for key := range now {
-		reasons[key] = r.reasonToKeep(key, now[key], then[key])
+		reasons[key] = r.reasonToKeep(1, key, now[key], then[key])
 	}
 	r.keepTogether(reasons, now, then)
 	if reasons["PGUSER"] == "" || reasons["PGPASSWORD"] == "" || reasons["MODE"] != "" {
@@ -120,7 +120,7 @@ func TestARollbackKeepsTheVariablesThatChooseData(t *testing.T) {
 		{"SECRET", "random", "", true},
 		{"SECRET", "random", "earlier", false},
 	} {
-		if reason := withLinks().reasonToKeep(c.key, converted(c.key, c.now), converted(c.key, c.then)); (reason != "") != c.kept {
+		if reason := withLinks().reasonToKeep(1, c.key, converted(c.key, c.now), converted(c.key, c.then)); (reason != "") != c.kept {
 			t.Errorf("%s from %q to %q: the reason to keep it is %q", c.key, c.now.Reveal(), c.then.Reveal(), reason)
 		}
 	}

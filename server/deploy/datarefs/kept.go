@@ -66,7 +66,7 @@ func (r *Resolver) reasonsToKeep(old *cluster.Release) (map[string]string, error
 	reasons := map[string]string{}
 	for _, key := range slices.AppendSeq(slices.Collect(maps.Keys(now)), maps.Keys(then)) {
 		if a, b := r.app.Config[key], old.Config[key]; !bytes.Equal(a.Box, b.Box) || !slices.Equal(a.Links, b.Links) {
-			reasons[key] = r.reasonToKeep(key, now[key], then[key])
+			reasons[key] = r.reasonToKeep(old.Version, key, now[key], then[key])
 		}
 	}
 	if old.Version < r.app.Current { // the retry of a later release is meant to change them
@@ -76,8 +76,8 @@ func (r *Resolver) reasonsToKeep(old *cluster.Release) (map[string]string, error
 	return reasons, nil
 }
 
-// reasonToKeep returns why a variable must not get its earlier value, or "". An unset variable has the zero Value.
-func (r *Resolver) reasonToKeep(key string, now, then Value) string {
+// reasonToKeep returns why a variable must not get its value in the release old, or "". An unset variable has the zero Value.
+func (r *Resolver) reasonToKeep(old cluster.ReleaseVersion, key string, now, then Value) string {
 	if endpoint(now) == endpoint(then) && (then.references() == nil || slices.Equal(now.hosts(), then.hosts())) {
 		return ""
 	}
@@ -85,7 +85,8 @@ func (r *Resolver) reasonToKeep(key string, now, then Value) string {
 	revoked := slices.ContainsFunc(then.hosts(), func(host cluster.Hostname) bool { return r.revoked(then, host) })
 	l, linked := r.linkOf(key)
 	// A variable that a user has pointed away from a linked app returns like any other, together with its credentials.
-	overridden := !unset && r.targetAt(l.Host) == nil && !r.leadsTo(now, l)
+	// That also holds if the user did so in old, and a rollback has restored the link's URL since.
+	overridden := !unset && r.targetAt(l.Host) == nil && (!r.leadsTo(now, l) || then.Text() != "" && r.wasSetBefore(old, key))
 	if linked && !overridden {
 		if unset && !revoked && r.leadsTo(then, l) {
 			return "" // it was unset by mistake, or its release failed
@@ -112,6 +113,17 @@ func (r *Resolver) reasonToKeep(key string, now, then Value) string {
 		return "the link to " + string(r.nameAt(host)) + " was removed"
 	}
 	return ""
+}
+
+// wasSetBefore reports whether a variable has its present value from a release before old. A value that is set again has
+// another ciphertext.
+func (r *Resolver) wasSetBefore(old cluster.ReleaseVersion, key string) bool {
+	for release := range r.st.Releases(r.app.Name) {
+		if release.Version < old && bytes.Equal(release.Config[key].Box, r.app.Config[key].Box) {
+			return true
+		}
+	}
+	return false
 }
 
 // keepTogether adds reasons so that a login in separate variables does not return in part, and so that no variable
