@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"paas/api"
@@ -34,6 +35,31 @@ func TestALinkFailsOnlyIfItsVariableIsReverted(t *testing.T) {
 		_, slave := openPTY(t)
 		if err := startOn(t, slave, srv.URL, "link", "blog", "db").Wait(); (err != nil) != fails {
 			t.Errorf("with the current release %d: %v", current, err)
+		}
+	}
+}
+
+// workingLink has links that need no deployment.
+type workingLink struct{ apitest.Fake }
+
+func (*workingLink) Link(_ context.Context, app cluster.AppName, _ api.CreateLink) (*api.DeployResult, error) {
+	return &api.DeployResult{App: app}, nil
+}
+
+func TestOnlyALinkToADatabaseSaysThatVariablesFollow(t *testing.T) {
+	for _, service := range []*cluster.Service{nil, {Kind: "postgres"}} {
+		data := fakeData()
+		data.Apps = append(data.Apps, apitest.App{Info: api.AppInfo{App: cluster.App{Name: "other", Service: service}}})
+		h, err := handlerOf(apitest.Services(&workingLink{apitest.Fake{Data: data}}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		srv := httptest.NewServer(h)
+		t.Cleanup(srv.Close)
+		run := startProgram(t, srv.URL, "links", "add", "blog", "other", "--replace")
+		run.expect("blog can reach other")
+		if output := run.said.String(); strings.Contains(output, "replaced database") != (service != nil) {
+			t.Errorf("for the service %v, the output is %q", service, output)
 		}
 	}
 }

@@ -125,7 +125,7 @@ func linkApp(ctx context.Context, in *command.Invocation) error {
 	if link.Pool {
 		where += "; connections go through the pool"
 	}
-	if request.Replace {
+	if request.Replace && isDatabase(ctx, in, to) {
 		where += "; all variables that referred to a replaced database follow"
 	}
 	err = finishLink(ctx, in, res, string(in.App)+" can reach "+string(to)+" at "+string(link.Host)+"; "+where)
@@ -133,6 +133,12 @@ func linkApp(ctx context.Context, in *command.Invocation) error {
 		return reportFailedRetry(in, res, err)
 	}
 	return err
+}
+
+// isDatabase reports whether name is known to be a database.
+func isDatabase(ctx context.Context, in *command.Invocation, name cluster.AppName) bool {
+	app, err := in.Client.App(ctx, name)
+	return err == nil && app.Service != nil
 }
 
 // warnOfRenamedVariable warns if a request gives an existing link another variable, which removes its present one.
