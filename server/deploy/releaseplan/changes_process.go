@@ -35,7 +35,7 @@ func processChanges(was, now *cluster.Release) changes {
 // describedFields are the fields of cluster.Process that settingsOf covers, or that another change reports. Any other
 // field is reported by its name, so a new one needs no entry.
 const describedFields = `command keep_entrypoint port check memory_bytes cpu_milli stop_grace_ns cpu_reserved
-	reserved_bytes protocol metrics constraints autoscale traffic stop_first manual job container`
+	reserved_bytes dynamic protocol metrics constraints autoscale traffic stop_first manual job container`
 
 func (all *changes) compareSettings(t cluster.ProcessType, old, next cluster.Process) {
 	now := settingsOf(next)

@@ -45,6 +45,10 @@ func TestAPreviewListsChangesAndTheReasonForDowntime(t *testing.T) {
 			func(_ *cluster.Draft, _ *cluster.App, _ *cluster.Release, web *cluster.Process) {
 				web.Command, web.Check.Kind, web.StopFirst = []string{"hunter2"}, cluster.CheckHTTP, true
 			}},
+		{"[{change reservation web: 64 MiB → 32 MiB}]", "without downtime",
+			func(_ *cluster.Draft, _ *cluster.App, _ *cluster.Release, web *cluster.Process) {
+				web.ReservedBytes, web.Dynamic = 32<<20, true
+			}},
 		{"[{add volume data at /data, empty}]", "without downtime", mount},
 		{"[{change memory web: 64 MiB → 2048 MiB} {change reservation web: 64 MiB → 2048 MiB}]", "no node has room",
 			func(_ *cluster.Draft, _ *cluster.App, _ *cluster.Release, web *cluster.Process) {
