@@ -137,6 +137,21 @@ func TestARetryOverridesTheVariableOfALinkAgain(t *testing.T) {
 	})
 }
 
+// The variable still belongs to the first link.
+func TestARetryKeepsAVariableThatAnotherLinkFailedToTake(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := linkedApps(t)
+		h.CreateApp("other")
+		h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend", Variable: "API_URL"}))
+		res, err := h.Client.Link(t.Context(), "web", api.CreateLink{To: "other", Variable: "API_URL", Replace: true})
+		h.Must(err)
+		h.Must(h.Client.CancelDeployment(t.Context(), "web", res.Deployment))
+		failed := h.Deployment("web")
+		h.Change(h.Client.Rollback(t.Context(), "web", api.Rollback{To: failed.Release, Again: true}))
+		h.WantConfig("web", "API_URL=http://backend.internal")
+	})
+}
+
 func TestTheFixOfARefusedLinkKeepsItsVariable(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
 		h := linkedApps(t)

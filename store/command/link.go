@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"paas/cluster"
 )
@@ -144,8 +143,8 @@ func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) er
 		return err
 	}
 	refused := cluster.Conflict("link", "app %s was not linked to %s", c.App, c.To)
-	otherName := cluster.Fixes{cluster.NewFix("choose another variable", "%s --as NAME", c.commandLine()),
-		cluster.NewFix("or replace its value", "%s --as %s --replace", c.commandLine(), c.Variable)}
+	otherName := cluster.Fixes{cluster.NewFix("choose another variable", "paas links add %s %s --as NAME", c.App, c.To),
+		cluster.NewFix("or replace its value", "paas links add %s %s --as %s --replace", c.App, c.To, c.Variable)}
 	if len(withoutLink(app.Links, c.To)) >= cluster.MaxLinks {
 		return refused.Because("it has reached the limit of %d links", cluster.MaxLinks).
 			WithFix("list them", "paas links -a %s", c.App)
@@ -172,18 +171,6 @@ func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) er
 		}
 	}
 	return nil
-}
-
-// commandLine returns the command that repeats c, without the flags for its variable.
-func (c LinkApp) commandLine() string {
-	line := fmt.Sprintf("paas links add %s %s", c.App, c.To)
-	if len(c.Databases) > 0 {
-		line += " --databases " + strings.Join(slices.Sorted(maps.Keys(c.Databases)), ",")
-	}
-	if c.Pool {
-		line += " --pool"
-	}
-	return line
 }
 
 // checkDatabases refuses additional databases whose variables are in use.

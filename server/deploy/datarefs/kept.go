@@ -86,7 +86,8 @@ func (r *Resolver) reasonToKeep(old cluster.ReleaseVersion, key string, now, the
 	l, linked := r.linkOf(key)
 	// A variable that a user has pointed away from a linked app returns like any other, together with its credentials.
 	// That also holds if the user did so in old, and a rollback has restored the link's URL since.
-	overridden := !unset && r.targetAt(l.Host) == nil && (!r.leadsTo(now, l) || then.Text() != "" && r.wasSetBefore(old, key))
+	undone := linked && then.Text() != "" && !r.isLinked(string(hostOf(then))) && r.wasSetBefore(old, key)
+	overridden := !unset && r.targetAt(l.Host) == nil && (!r.leadsTo(now, l) || undone)
 	if linked && !overridden {
 		if unset && !revoked && r.leadsTo(then, l) {
 			return "" // it was unset by mistake, or its release failed
