@@ -109,6 +109,15 @@ func (m *model) observeDatabase(app *cluster.App, used map[string]cluster.AppNam
 	return err
 }
 
+// inheritOutlived expects that the variables that have outlived a link of an app have also outlived that of its clone.
+func (m *model) inheritOutlived(clone, source string) {
+	for key, outlived := range maps.Clone(m.outlived) {
+		if variable, found := strings.CutPrefix(key, source+" "); found {
+			m.outlived[clone+" "+variable] = outlived
+		}
+	}
+}
+
 func checkShownLinks(app *api.AppInfo, used map[string]cluster.AppName) error {
 	for _, variable := range []string{"REDIS_URL", "DATABASE_URL"} {
 		var shown cluster.AppName

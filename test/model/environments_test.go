@@ -49,6 +49,11 @@ func (m *model) cloneProject(in api.CloneProject, entries int) error {
 	in.IfPlan = plan.ID
 	m.askPlan(&plan.ProjectPlan)
 	err = m.wantMigrated(name, func() error { return cmp.Or(m.runTask(entries, api.TaskStep{Clone: &in}), m.settle()) })
+	for service, app := range m.state().Members(name) {
+		if source := m.state().Members(in.From)[service]; source != nil && earlier[service] == nil {
+			m.inheritOutlived(m.label(app.Name), m.label(source.Name))
+		}
+	}
 	if len(earlier) > 0 {
 		return err
 	}

@@ -179,7 +179,9 @@ func (m *model) observeApps() error {
 // observeProcess records the settings of a replica. However a service got its image, it must have the port of its file.
 func (m *model) observeProcess(app *cluster.App, replica mesh.Assignment) error {
 	label := m.label(app.Name)
-	m.recordOptional(fmt.Sprint(label, " size of ", replica.Type), fmt.Sprint(replica.Process.Size().DescribeSizes()))
+	size := replica.Process.Size()
+	size.ReservedBytes = cmp.Or(size.ReservedBytes, size.MemoryBytes) // a process without a reservation reserves its limit
+	m.recordOptional(fmt.Sprint(label, " size of ", replica.Type), fmt.Sprint(size.DescribeSizes()))
 	m.recordOptional(fmt.Sprint(label, " check of ", replica.Type), replica.Process.Check.String())
 	for _, key := range []string{"COLOR", "MARKER", "FROM_FILE"} {
 		m.facts[label+" variable "+key] = replica.Env[key].Reveal()

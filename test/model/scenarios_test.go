@@ -52,6 +52,8 @@ func appScenarios() map[string]string {
 			limit CPU and swap @blog 1; use memory; cancel a task; deploy with assets; roll back; cancel a task @ 11;
 			limit CPU and swap @ 3; roll back;
 			limit CPU and swap @shop/web 2; apply`,
+		"a limit alone is reserved in full, also in a release that had no reservation": `
+			limit CPU and swap @staging 9; resize @ 3; roll back @ 1`,
 		"a hang changes nothing, bots stay blocked, and alerts reach their channels": `
 			set channels @blog; block a bot @ 1; hang; use memory @ 1; rename; hang; deploy with assets; hang @ 1; roll back;
 			review @ 1; set a check; hang; block a bot;
@@ -201,6 +203,8 @@ func projectScenarios() map[string]string {
 			push a commit @site/web; copy the URL; push a commit @ no-database!; approve the commit; link`,
 		"a clone that is continued keeps the link that was added meanwhile": `
 			apply and confirm @site/web 0 no-database migrate; clone @site-qa/web 12 failing!; refer to the database @ 47; clone @ 71`,
+		"a clone has the variable that has outlived a link": `
+			copy the URL @site/web; unlink; add a database; clone`,
 		"secrets outlast a service, but not a project": `
 			share a variable @shop/web; prune; change the leader @shop/store; apply @shop/web; recreate the project @ 1;
 			team: deploy!`,
