@@ -3,6 +3,7 @@ package databases
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -30,10 +31,7 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 	neverServed := false
 	res, err := s.Change(ctx, name, "a link", func(st *cluster.State, app *cluster.App) (command.Command, error) {
 		neverServed = app.Current == 0
-		change, databases, err := s.plan(ctx, st, app, in)
-		if err == nil && change != nil { // a link that is refused must not leave databases behind
-			_, err = releaseplan.Simulate(st, change)
-		}
+		change, databases, err := s.decide(ctx, st, app, in)
 		if err != nil {
 			return nil, err
 		}
@@ -53,9 +51,48 @@ func (s linkService) checkRequest(ctx context.Context, name cluster.AppName, in 
 // DecideLink returns the decision for a link. It creates no additional database.
 func (s *Manager) DecideLink(ctx context.Context, in api.CreateLink) deploy.Decision {
 	return func(st *cluster.State, app *cluster.App) (command.Command, error) {
-		change, _, err := linkService{s.Deployer, s.nodes}.plan(ctx, st, app, in)
+		change, _, err := linkService{s.Deployer, s.nodes}.decide(ctx, st, app, in)
 		return change, err
 	}
+}
+
+// decide is plan for a link that the store accepts, because one that is refused must not leave databases behind.
+func (s linkService) decide(ctx context.Context, st *cluster.State, app *cluster.App, in api.CreateLink) (command.Command, []string, error) {
+	change, databases, err := s.plan(ctx, st, app, in)
+	if err == nil && change != nil {
+		_, err = releaseplan.Simulate(st, change)
+	}
+	if err != nil {
+		return nil, nil, withFlagsOf(in, err)
+	}
+	return change, databases, nil
+}
+
+// withFlagsOf adds the flags of a request to those fixes of its refusal that repeat it in another form.
+func withFlagsOf(in api.CreateLink, err error) error {
+	refusal, ok := errors.AsType[*cluster.Error](err)
+	if !ok || refusal.Fixes == nil {
+		return err
+	}
+	fixes := slices.Clone(refusal.AllFixes())
+	for i, fix := range fixes {
+		if !strings.HasPrefix(fix.Command, "paas links add ") {
+			continue
+		}
+		if in.Variable != "" && !slices.Contains(fix.Words(), "--as") {
+			fix.Command += " --as " + in.Variable
+		}
+		if len(in.Databases) > 0 {
+			fix.Command += " --databases " + strings.Join(in.Databases, ",")
+		}
+		if in.Pool != nil && *in.Pool {
+			fix.Command += " --pool"
+		} else if in.Pool != nil {
+			fix.Command += " --pool=false"
+		}
+		fixes[i] = fix
+	}
+	return refusal.WithFixes(fixes...)
 }
 
 // plan returns the command for a link, which is nil if nothing changes, and the additional databases that must exist.
@@ -69,7 +106,7 @@ func (s linkService) plan(
 	if app.Service != nil && to.Service == nil && len(in.Databases) > 0 {
 		return nil, nil, cluster.Conflict("link", "app %s was not linked to %s", app.Name, in.To).
 			Because("%s is a database; only an app can be linked to a database", app.Name).
-			WithFix("put the app first", "paas links add %s %s --databases %s", in.To, app.Name, strings.Join(in.Databases, ","))
+			WithFix("put the app first", "paas links add %s %s", in.To, app.Name)
 	}
 	link, _ := app.LinkTo(in.To)
 	usual, url, err := s.urlOf(st, to, link.Host)

@@ -1,6 +1,8 @@
 package databases
 
 import (
+	"errors"
+	"slices"
 	"testing"
 
 	"paas/api"
@@ -95,6 +97,38 @@ func TestALinkThatTheStoreRefusesCreatesNoDatabase(t *testing.T) {
 		w.WantRefusal(func() error { return w.link(api.CreateLink{To: "db", Databases: []string{"queue"}}) }, cluster.KindConflict, "DATABASE_URL")
 		if w.servers.get("db").additions != 0 {
 			w.T.Error("the database queue was created")
+		}
+	})
+}
+
+func TestTheFixesOfARefusedLinkKeepItsFlags(t *testing.T) {
+	withWorld(t, func(w *world) {
+		w.addDatabase()
+		w.setVariable("DATABASE_URL", "postgres://db.example.org/app")
+		for _, test := range []struct {
+			app     cluster.AppName
+			request api.CreateLink
+			want    []string
+		}{
+			{"blog", api.CreateLink{To: "db"},
+				[]string{"paas links add blog db --as NAME", "paas links add blog db --as DATABASE_URL --replace"}},
+			{"blog", api.CreateLink{To: "db", Variable: "DATABASE_URL", Databases: []string{"queue", "cache"}, Pool: new(false)}, []string{
+				"paas links add blog db --as NAME --databases queue,cache --pool=false",
+				"paas links add blog db --as DATABASE_URL --replace --databases queue,cache --pool=false"}},
+			{"db", api.CreateLink{To: "blog", Variable: "MAIN_URL"}, []string{"paas links add blog db --as MAIN_URL"}},
+			{"db", api.CreateLink{To: "blog", Databases: []string{"queue"}, Pool: new(true)},
+				[]string{"paas links add blog db --databases queue --pool"}},
+		} {
+			_, err := w.links.Link(w.Context(), test.app, test.request)
+			var commands []string
+			if refusal, ok := errors.AsType[*cluster.Error](err); ok {
+				for _, fix := range refusal.AllFixes() {
+					commands = append(commands, fix.Command)
+				}
+			}
+			if !slices.Equal(commands, test.want) {
+				w.T.Errorf("%+v fails with %v and the fixes %q, want %q", test.request, err, commands, test.want)
+			}
 		}
 	})
 }
