@@ -137,19 +137,54 @@ func TestARetryOverridesTheVariableOfALinkAgain(t *testing.T) {
 	})
 }
 
+// If the link's address stayed, its app would get the token that is meant for another.
+func TestAnUndoOrARetryRestoresAPrivateAddressWithItsToken(t *testing.T) {
+	changes := map[string]func(h *servertest.Host, change api.ChangeConfig){
+		"undo": func(h *servertest.Host, change api.ChangeConfig) {
+			h.Change(h.Client.ChangeConfig(h.T.Context(), "web", change))
+			rollBack(h, "web", "")
+			rollBack(h, "web", "")
+		},
+		"retry": func(h *servertest.Host, change api.ChangeConfig) {
+			res, err := h.Client.ChangeConfig(h.T.Context(), "web", change)
+			h.Must(err)
+			h.Must(h.Client.CancelDeployment(h.T.Context(), "web", res.Deployment))
+			h.Change(h.Client.Rollback(h.T.Context(), "web", api.Rollback{To: h.Deployment("web").Release, Again: true}))
+		},
+	}
+	for name, changeAndRestore := range changes {
+		for _, address := range []string{"other.internal", "backend.internal:8080"} {
+			servertest.RunInBubble(t, name+" of "+address, func(t *testing.T) {
+				h := linkedApps(t)
+				h.CreateApp("other")
+				h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "other"}))
+				h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend", Variable: "API_URL"}))
+				h.Configure("web", "AUTH_TOKEN=first")
+				changeAndRestore(h, servertest.Assignments("API_URL=http://"+address, "AUTH_TOKEN=second"))
+				h.WantConfig("web", "API_URL=http://"+address, "AUTH_TOKEN=second")
+			})
+		}
+	}
+}
+
 // The variable still belongs to the first link.
 func TestARetryKeepsAVariableThatAnotherLinkFailedToTake(t *testing.T) {
-	servertest.InBubble(t, func(t *testing.T) {
-		h := linkedApps(t)
-		h.CreateApp("other")
-		h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend", Variable: "API_URL"}))
-		res, err := h.Client.Link(t.Context(), "web", api.CreateLink{To: "other", Variable: "API_URL", Replace: true})
-		h.Must(err)
-		h.Must(h.Client.CancelDeployment(t.Context(), "web", res.Deployment))
-		failed := h.Deployment("web")
-		h.Change(h.Client.Rollback(t.Context(), "web", api.Rollback{To: failed.Release, Again: true}))
-		h.WantConfig("web", "API_URL=http://backend.internal")
-	})
+	for name, unlink := range map[string]bool{"while it is linked": false, "after it was removed": true} {
+		servertest.RunInBubble(t, name, func(t *testing.T) {
+			h := linkedApps(t)
+			h.CreateApp("other")
+			h.Change(h.Client.Link(t.Context(), "web", api.CreateLink{To: "backend", Variable: "API_URL"}))
+			res, err := h.Client.Link(t.Context(), "web", api.CreateLink{To: "other", Variable: "API_URL", Replace: true})
+			h.Must(err)
+			h.Must(h.Client.CancelDeployment(t.Context(), "web", res.Deployment))
+			failed := h.Deployment("web")
+			if unlink {
+				h.Must(servertest.ErrorOf(h.Client.Unlink(t.Context(), "web", "other")))
+			}
+			h.Change(h.Client.Rollback(t.Context(), "web", api.Rollback{To: failed.Release, Again: true}))
+			h.WantConfig("web", "API_URL=http://backend.internal")
+		})
+	}
 }
 
 func TestTheFixOfARefusedLinkKeepsItsVariable(t *testing.T) {

@@ -86,7 +86,7 @@ func (r *Resolver) reasonToKeep(old cluster.ReleaseVersion, key string, now, the
 	l, linked := r.linkOf(key)
 	// A variable that a user has pointed away from a linked app returns like any other, together with its credentials.
 	// That also holds if the user did so in old, and a rollback has restored the link's URL since.
-	undone := linked && then.Text() != "" && !r.isLinked(string(hostOf(then))) && r.wasSetBefore(old, key)
+	undone := linked && then.Text() != "" && !r.otherLinkSet(old, key, l) && r.wasSetBefore(old, key)
 	overridden := !unset && r.targetAt(l.Host) == nil && (!r.leadsTo(now, l) || undone)
 	if linked && !overridden {
 		if unset && !revoked && r.leadsTo(then, l) {
@@ -114,6 +114,16 @@ func (r *Resolver) reasonToKeep(old cluster.ReleaseVersion, key string, now, the
 		return "the link to " + string(r.nameAt(host)) + " was removed"
 	}
 	return ""
+}
+
+// otherLinkSet reports whether the release old was made to give a variable of l to another link.
+func (r *Resolver) otherLinkSet(old cluster.ReleaseVersion, key string, l cluster.Link) bool {
+	for x := range r.st.Deployments(r.app.Name) {
+		if x.Release == old && x.Relink != nil && x.Relink.Link.Host != l.Host && slices.Contains(x.Relink.Link.Variables(), key) {
+			return true
+		}
+	}
+	return false
 }
 
 // wasSetBefore reports whether a variable has its present value from a release before old. A value that is set again has
