@@ -38,6 +38,12 @@ func toolFor(line cluster.CommandLine) (tool string, arguments map[string]any) {
 	case n == 0 || line.Project != "":
 	case n == 1 && words[0] == "apply" && slices.Equal(line.Rest, []string{"--dry-run"}):
 		return "plan", map[string]any{}
+	case n == 2 && words[0] == "rollback" && slices.Equal(line.Rest, []string{"--keep-config"}):
+		line.Rest = nil
+		if tool, arguments = toolFor(line); tool != "" {
+			arguments["keep_config"] = true
+		}
+		return tool, arguments
 	case len(line.Rest) > 0:
 	case n == 1 && (words[0] == "apps" || words[0] == "plan"):
 		return words[0], map[string]any{}

@@ -27,6 +27,9 @@ func TestAFixNamesTheToolThatDoesTheSame(t *testing.T) {
 		"paas scale web=2":                  "[]",
 		"paas logs -a APP":                  "[]",
 		"paas volumes -a blog":              "[]",
+
+		"paas rollback v3 -a blog --keep-config": "[{why rollback map[app:blog keep_config:true release:3]}]",
+		"paas rollback v3 --keep-config":         "[]",
 	} {
 		if got := fmt.Sprint(s.problemOf(e.WithFix("why", "%s", line)).Calls); got != want {
 			t.Errorf("%s: got %s, want %s", line, got, want)

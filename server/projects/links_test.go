@@ -302,23 +302,31 @@ func TestARetryDoesNotWarnOfTheAddressOrCredentialThatItSets(t *testing.T) {
 }
 
 // An agent removes no variables, so those that were added later stay.
-func TestTheRollbackOfAnAgentWarnsIfItSeparatesACredentialFromItsAddress(t *testing.T) {
-	for earlier, want := range map[string][]string{
-		"API_URL=https://api.example.org":             {misdirected},
-		"API_TOKEN=earlier":                           {misdirected},
-		"API_URL=https://api.example.com/v1":          nil,
-		"API_URL=https://user:secret@api.example.org": nil,
+func TestAnAgentCannotSeparateACredentialFromItsAddressInARollback(t *testing.T) {
+	for earlier, refused := range map[string]bool{
+		"API_URL=https://api.example.org":             true,
+		"API_TOKEN=earlier":                           true,
+		"API_URL=https://api.example.com/v1":          false,
+		"API_URL=https://user:secret@api.example.org": false,
 	} {
 		servertest.RunInBubble(t, earlier, func(t *testing.T) {
 			h := linkedApps(t)
 			h.Configure("web", earlier)
 			h.Configure("web", "API_URL=https://api.example.com", "API_TOKEN=vendor")
 			agent := h.As(h.AgentToken(h.Client, cluster.RestrictionAgent))
-			p, err := agent.Preview(t.Context(), "web", api.PreviewRequest{Rollback: &api.Rollback{}})
-			h.Must(err)
-			if !slices.Equal(p.Warnings, want) {
-				t.Errorf("the warnings are %q", p.Warnings)
+			res, err := agent.Rollback(t.Context(), "web", api.Rollback{})
+			if !refused {
+				h.Change(res, err)
+				h.WantConfig("web", earlier)
+				return
 			}
+			refusal, ok := errors.AsType[*cluster.Error](err)
+			if !ok || refusal.Kind != cluster.KindForbidden || !strings.HasSuffix(refusal.Reason, misdirected) ||
+				!strings.Contains(refusal.Hint, "paas rollback v2 -a web --keep-config") {
+				t.Fatalf("the error is %#v", err)
+			}
+			h.Change(agent.Rollback(t.Context(), "web", api.Rollback{To: 2, KeepConfig: true}))
+			h.WantConfig("web", "API_URL=https://api.example.com", "API_TOKEN=vendor")
 		})
 	}
 }

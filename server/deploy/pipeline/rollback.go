@@ -42,7 +42,8 @@ func (s *service) planRollback(
 	if err != nil {
 		return nil, change, err
 	}
-	if rest.ActorFrom(ctx).Restriction != "" {
+	restriction := rest.ActorFrom(ctx).Restriction
+	if restriction != "" {
 		kept = keepAdded(app, old, kept)
 	}
 	for _, k := range kept {
@@ -73,6 +74,10 @@ func (s *service) planRollback(
 	if err := cmp.Or(err, failed); err != nil {
 		return nil, change, err
 	}
+	if restriction != "" && len(misdirected) > 0 { // agents ask for no preview, so nobody would see the warning
+		in.To = old.Version
+		return nil, change, withOnlyTheCode(restriction.Refusal("make this rollback: "+misdirected[0].Text), st, app.Name, in)
+	}
 	p.Warn(slices.Concat(unreachable, misdirected)...)
 	if !in.Again && app.Service == nil {
 		p.Warnings = append(p.Warnings, releaseplan.KeptSizes(old.Processes, next.Processes)...)
@@ -86,6 +91,16 @@ func (s *service) planRollback(
 		p.Warnings = append(p.Warnings, api.WarningDataStays)
 	}
 	return p, change, nil
+}
+
+// withOnlyTheCode adds to the refusal of a rollback the fix that keeps the variables, unless the request already does.
+func withOnlyTheCode(refusal *cluster.Error, st *cluster.State, app cluster.AppName, in api.Rollback) error {
+	if in.KeepConfig {
+		return refusal
+	}
+	in.KeepConfig = true
+	fix := cluster.NewFix("roll back only the code", "%s", rollbackCommand(st, app, in))
+	return refusal.WithFixes(append(cluster.Fixes{fix}, refusal.AllFixes()...)...)
 }
 
 // withoutFixed returns config without the variables that a retry sets. fix may be nil.
