@@ -187,6 +187,33 @@ func TestARetryKeepsAVariableThatAnotherLinkFailedToTake(t *testing.T) {
 	}
 }
 
+// Unlike a command, a file can change a link together with its token.
+func TestTheRetryOfAnApplyRestoresTheURLOfAnotherLinkWithItsToken(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := servertest.NewHost(t)
+		file := func(to, command string) string {
+			return "services:\n  api: {image: app}\n  other: {image: app}\n  web: {image: app, command: " + command +
+				", environment: {AUTH_TOKEN: " + to + "}, x-paas: {links: {" + to + ": API_URL}}}"
+		}
+		h.Apply(file("api", "ok"))
+		if h.ApplySteps(h.Translate(file("other", "needs NEEDED")), 9) == nil {
+			t.Fatal("the apply has succeeded")
+		}
+		retry := api.Rollback{To: h.Deployment("shop-web").Release, Again: true, Config: new(servertest.Assignments("NEEDED=1"))}
+		h.Change(h.Client.Rollback(t.Context(), "shop-web", retry))
+		h.WantConfig("shop-web", "API_URL=http://shop-other.internal", "AUTH_TOKEN=other")
+		info, err := h.Client.App(t.Context(), "shop-web")
+		h.Must(err)
+		for _, l := range info.Links {
+			if (l.Variable == "API_URL") != (l.To == "shop-other") {
+				t.Errorf("the links are %+v", info.Links)
+			}
+		}
+		h.Apply(file("other", "needs NEEDED"))
+		h.WantConfig("shop-web", "API_URL=http://shop-other.internal", "AUTH_TOKEN=other")
+	})
+}
+
 func TestTheFixOfARefusedLinkKeepsItsVariable(t *testing.T) {
 	servertest.InBubble(t, func(t *testing.T) {
 		h := linkedApps(t)
@@ -262,8 +289,32 @@ func TestARollbackAdvisesToKeepTheVariablesOnlyIfThatHelps(t *testing.T) {
 			if !slices.Equal(p.Warnings, []string{separated}) {
 				t.Errorf("the warnings are %q", p.Warnings)
 			}
+			wantRefusalWithoutCommand(h, api.Rollback{To: 2, KeepConfig: keep})
 		})
 	}
+}
+
+// wantRefusalWithoutCommand requires that an agent is refused a rollback of web, and is referred only to a user.
+func wantRefusalWithoutCommand(h *servertest.Host, in api.Rollback) {
+	h.T.Helper()
+	_, err := h.As(h.AgentToken(h.Client, cluster.RestrictionAgent)).Rollback(h.T.Context(), "web", in)
+	refusal, ok := errors.AsType[*cluster.Error](err)
+	if !ok || !strings.Contains(refusal.Reason, "wrong host") || len(refusal.AllFixes()) != 1 {
+		h.T.Errorf("the error is %#v", err)
+	}
+}
+
+func TestAnAgentCannotSeparateACredentialFromItsAddressInARetry(t *testing.T) {
+	servertest.InBubble(t, func(t *testing.T) {
+		h := linkedApps(t)
+		h.Configure("web", "API_URL=https://api.example.com", "API_TOKEN=vendor")
+		res, err := h.Client.ChangeConfig(t.Context(), "web", servertest.Assignments("API_URL=https://api.example.org"))
+		h.Must(err)
+		h.Must(h.Client.CancelDeployment(t.Context(), "web", res.Deployment))
+		failed := h.Deployment("web").Release
+		h.Configure("web", "API_TOKEN=rotated")
+		wantRefusalWithoutCommand(h, api.Rollback{To: failed, Again: true, KeepChanged: true})
+	})
 }
 
 // Frameworks put these variables into the pages, and their first word says nothing about a host.

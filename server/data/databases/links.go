@@ -79,8 +79,13 @@ func withFlagsOf(in api.CreateLink, err error) error {
 		if !strings.HasPrefix(fix.Command, "paas links add ") {
 			continue
 		}
-		if in.Variable != "" && !slices.Contains(fix.Words(), "--as") {
-			fix.Command += " --as " + in.Variable
+		if !slices.Contains(fix.Words(), "--as") { // otherwise the fix decides about the variable
+			if in.Variable != "" {
+				fix.Command += " --as " + in.Variable
+			}
+			if in.Replace {
+				fix.Command += " --replace"
+			}
 		}
 		if len(in.Databases) > 0 {
 			fix.Command += " --databases " + strings.Join(in.Databases, ",")

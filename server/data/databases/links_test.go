@@ -115,7 +115,7 @@ func TestTheFixesOfARefusedLinkKeepItsFlags(t *testing.T) {
 			{"blog", api.CreateLink{To: "db", Variable: "DATABASE_URL", Databases: []string{"queue", "cache"}, Pool: new(false)}, []string{
 				"paas links add blog db --as NAME --databases queue,cache --pool=false",
 				"paas links add blog db --as DATABASE_URL --replace --databases queue,cache --pool=false"}},
-			{"db", api.CreateLink{To: "blog", Variable: "MAIN_URL"}, []string{"paas links add blog db --as MAIN_URL"}},
+			{"db", api.CreateLink{To: "blog", Variable: "MAIN_URL", Replace: true}, []string{"paas links add blog db --as MAIN_URL --replace"}},
 			{"db", api.CreateLink{To: "blog", Databases: []string{"queue"}, Pool: new(true)},
 				[]string{"paas links add blog db --databases queue --pool"}},
 		} {

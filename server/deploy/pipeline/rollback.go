@@ -74,9 +74,9 @@ func (s *service) planRollback(
 	if err := cmp.Or(err, failed); err != nil {
 		return nil, change, err
 	}
-	if restriction != "" && len(misdirected) > 0 { // agents ask for no preview, so nobody would see the warning
+	if restriction != "" && len(misdirected) > 0 { // an agent may skip the preview, and with it the warning
 		in.To = old.Version
-		return nil, change, withOnlyTheCode(restriction.Refusal("make this rollback: "+misdirected[0].Text), st, app.Name, in)
+		return nil, change, s.withOnlyTheCode(ctx, st, app, in, restriction.Refusal("make this rollback: "+misdirected[0].Text))
 	}
 	p.Warn(slices.Concat(unreachable, misdirected)...)
 	if !in.Again && app.Service == nil {
@@ -93,13 +93,16 @@ func (s *service) planRollback(
 	return p, change, nil
 }
 
-// withOnlyTheCode adds to the refusal of a rollback the fix that keeps the variables, unless the request already does.
-func withOnlyTheCode(refusal *cluster.Error, st *cluster.State, app cluster.AppName, in api.Rollback) error {
-	if in.KeepConfig {
+// withOnlyTheCode adds to the refusal of a rollback the fix that keeps the variables, if that request would be accepted.
+func (s *service) withOnlyTheCode(ctx context.Context, st *cluster.State, app *cluster.App, in api.Rollback, refusal *cluster.Error) error {
+	if in.KeepConfig || in.Again {
 		return refusal
 	}
 	in.KeepConfig = true
-	fix := cluster.NewFix("roll back only the code", "%s", rollbackCommand(st, app, in))
+	if _, _, err := s.planRollback(ctx, st, app, in); err != nil {
+		return refusal
+	}
+	fix := cluster.NewFix("roll back only the code", "%s", rollbackCommand(st, app.Name, in))
 	return refusal.WithFixes(append(cluster.Fixes{fix}, refusal.AllFixes()...)...)
 }
 
