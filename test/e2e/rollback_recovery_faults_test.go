@@ -73,6 +73,8 @@ func (k markedKind) rollBackAndRecover(t *testing.T) {
 	}
 	f.must(dir, "databases", "backup", "shop-db")
 	query(fmt.Sprintf(k.add, "first"))
+	// A migration backs up only volumes with a schedule, which a new one gets a few seconds after its first use.
+	f.prints("automatic", "volumes", "backups", "-a", "shop-web")
 	migrate("abandoned")
 	query(fmt.Sprintf(k.add, "abandoned"))
 	t.Log(f.told("rollback", "--with-data", "--confirm", "shop-web", "-a", "shop-web"))
